@@ -33,6 +33,7 @@ import { median, type Run, SERVERS, type ServerName } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
 import { compareRaftLibraries, RAFT_LIBRARY_CASE } from './raft-library/compare.ts';
+import { measureQueues, QUEUE_ROWS } from './recipes/queues.ts';
 import { markdown } from './report.ts';
 import { GENERATOR_CORE, pin, runGroup, type Settings } from './run-group.ts';
 import { compareSdks } from './sdk/compare.ts';
@@ -63,9 +64,11 @@ const { values } = parseArgs({
 const wanted = new RegExp(values.only, 'i');
 const chosen = selected(values.quick ? quick(groups) : groups);
 const sdkRows = SDK_ROWS.filter(({ name }) => wanted.test(name));
+const queueRows = QUEUE_ROWS.filter(({ name }) => wanted.test(name));
 /** Comparisons with something other than etcd's server. Each is saved as a table of its own. */
 const extras = [
   { file: 'sdk.md', names: sdkRows.map(({ name }) => name), compare: compareClients },
+  { file: 'queues.md', names: queueRows.map(({ name }) => name), compare: compareQueues },
   { file: 'raft-library.md', names: [RAFT_LIBRARY_CASE], compare: compareLibraries },
   { file: 'ctl.md', names: [CTL_START_CASE], compare: () => compareCtlStart(10 * repeats) },
   {
@@ -112,6 +115,14 @@ function featureCourse(): Course {
 function compareLibraries(): Promise<string> {
   const course = { repeats, seconds, warmupSec, dataDirectory: values['data-dir'] };
   return compareRaftLibraries({ ...course, hasRival: values.servers.includes('etcd') });
+}
+
+function compareQueues(): Promise<string> {
+  return measureQueues(queueRows, {
+    seconds: Number(values.seconds ?? (values.quick ? 0.2 : 1.2)),
+    warmupSec: Number(values.warmup ?? (values.quick ? 0.1 : 0.5)),
+    dataDirectory: values['data-dir'],
+  });
 }
 
 /** These settle quickly, so their defaults are shorter. */

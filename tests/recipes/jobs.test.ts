@@ -67,14 +67,14 @@ describe.each(['the member', 'the client'])('run by %s', (runner) => {
   });
 
   test('batches come in order, and an item that returns is not passed over', async () => {
-    await pushAll(upTo(60));
+    await pushAll(upTo(50));
     const first = await queue.takeMany(1_000, NOW);
-    expect(textsOf(first)).toEqual(upTo(50).map(String));
+    expect(textsOf(first)).toEqual(upTo(40).map(String));
     await queue.release(first[7]!.receipt);
-    expect(textsOf(await queue.takeMany(3, NOW))).toEqual(['7', '50', '51']);
+    expect(textsOf(await queue.takeMany(3, NOW))).toEqual(['7', '40', '41']);
     const receipts = [first[6]!.receipt, first[7]!.receipt, first[6]!.receipt];
     expect(await queue.ackMany(receipts)).toEqual([true, false, false]);
-    expect(await queue.stats()).toMatchObject({ ready: 8, delivered: 51 });
+    expect(await queue.stats()).toMatchObject({ ready: 8, delivered: 41 });
   });
 
   test('a batch shares a lease, which ends with the whole batch and not before', async () => {

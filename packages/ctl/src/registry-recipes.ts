@@ -102,7 +102,7 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     command('queue take', '<name>', 'Waits for an item and prints its receipt and value', {
       ...wait,
       ...deliveryTtl,
-      limit: { type: 'int', default: '1', help: 'take as many ready items, and at most 50' },
+      limit: { type: 'int', default: '1', help: 'take as many ready items, and at most 40' },
     }),
   ]),
   command('sequence', '<prefix>', 'Lists sequential keys, oldest first'),

@@ -23,7 +23,7 @@ export { etcdApi, limits, metadataKeys } from './limits.ts';
 export { methods } from './methods.ts';
 export { pipeline, RecordKind, RecordWriter, readRecords } from './pipeline.ts';
 export {
-  MAX_CLAIMED_ITEMS,
+  MAX_QUEUE_BATCH,
   type ProcedureFound,
   type ProcedureRead,
   type ProcedureRecord,

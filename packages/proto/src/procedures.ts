@@ -1,5 +1,5 @@
 /**
- * The steps of recipes for which callers compete: adding to a counter, and claiming the items of a queue.
+ * The steps of recipes that must be fast: adding to a counter, and claiming and acknowledging queue items.
  *
  * A procedure reads keys and then decides what to write. A member runs it within one log entry, where it
  * cannot conflict. Against etcd, the client runs the same code and writes only if what it read is unchanged.
@@ -7,7 +7,7 @@
  * Members must agree on the effect of an entry. So a released procedure never changes what it writes, and a
  * new one needs a feature level.
  */
-import type { CounterAdd, QueueClaim, RunRequest } from './gen/messages.ts';
+import type { CounterAdd, QueueAck, QueueClaim, QueueDelivery, RunRequest } from './gen/messages.ts';
 
 /** Every name in a procedure is what follows the request's `key`. */
 export interface ProcedureRead {
@@ -24,6 +24,7 @@ export interface ProcedureRecord {
   readonly text: string;
   readonly version: number;
   readonly modRevision: number;
+  readonly lease: bigint;
 }
 
 export interface ProcedureFound {
@@ -34,7 +35,7 @@ export interface ProcedureFound {
 export interface ProcedureResult {
   readonly refusal?: string;
   readonly sum?: number;
-  readonly items?: readonly { readonly id: string; readonly attempt: number }[];
+  readonly deliveries?: readonly QueueDelivery[];
 }
 
 export interface ProcedureDecision {
@@ -48,8 +49,8 @@ export interface ProcedureDecision {
 /** Yields lists of reads, which all see one revision. */
 export type Procedure = Generator<readonly ProcedureRead[], ProcedureDecision, readonly ProcedureFound[]>;
 
-/** The two keys that each claim writes must fit in etcd's 128 operations of a transaction. */
-export const MAX_CLAIMED_ITEMS = 50;
+/** An ack deletes three keys of each item, and these must fit in etcd's 128 operations of a transaction. */
+export const MAX_QUEUE_BATCH = 40;
 export const QUEUE_ITEM_ID: RegExp = /^\d{16}$/;
 
 const ITEMS = 'items/';
@@ -57,9 +58,10 @@ const CLAIMS = 'claims/';
 const ATTEMPTS = 'attempts/';
 
 /** @returns null if the request names none that this release knows */
-export function procedureOf({ add, claim }: Pick<RunRequest, 'add' | 'claim'>): Procedure | null {
+export function procedureOf({ add, claim, ack }: Partial<Omit<RunRequest, 'key'>>): Procedure | null {
   if (add !== undefined) return addToCounter(add);
-  return claim === undefined ? null : claimItems(claim);
+  if (claim !== undefined) return claimItems(claim);
+  return ack === undefined ? null : ackItems(ack);
 }
 
 /** @returns null if the text is not that of a counter */
@@ -87,10 +89,7 @@ function* claimItems({ limit, lease, place }: QueueClaim): Procedure {
     { name: 'waiters/', end: place === '' ? 'waiters0' : `waiters/${place}`, wants: 'count' },
   ];
   const ahead = waiters!.count;
-  const free = yield* findUnclaimed(
-    cursor!.records[0]?.text ?? '',
-    ahead + Math.min(limit, MAX_CLAIMED_ITEMS),
-  );
+  const free = yield* findUnclaimed(cursor!.records[0]?.text ?? '', ahead + Math.min(limit, MAX_QUEUE_BATCH));
   const chosen = free.slice(ahead);
   const ids = chosen.map(({ name }) => name.slice(ITEMS.length));
   if (ids.length === 0) return nothing({});
@@ -101,16 +100,36 @@ function* claimItems({ limit, lease, place }: QueueClaim): Procedure {
   const attempts = new Map(counted!.records.map((record) => [record.name.slice(ATTEMPTS.length), record]));
   const unchanged: ProcedureDecision['unchanged'][number][] = [];
   const writes: ProcedureDecision['writes'][number][] = [];
-  const items = ids.map((id, at) => {
+  const deliveries = ids.map((id, at) => {
     const former = attempts.get(id);
     // Every claim writes the item's key under `attempts/`, so that condition also notices a rival's claim.
     unchanged.push([ITEMS + id, chosen[at]!.modRevision], [ATTEMPTS + id, former?.modRevision ?? 0]);
     writes.push([CLAIMS + id, '', lease], [ATTEMPTS + id, '']);
-    return { id, attempt: (former?.version ?? 0) + 1 };
+    return { id, attempt: BigInt((former?.version ?? 0) + 1), token: 0n, lease: 0n };
   });
   if (ahead === 0) writes.push(['cursor', last]);
   if (place !== '') writes.push([`waiters/${place}`, null]);
-  return { unchanged, writes, result: { items } };
+  return { unchanged, writes, result: { deliveries } };
+}
+
+/**
+ * Removes the items whose deliveries are still going on. A claim is written once, at its token's revision.
+ */
+function* ackItems(ack: QueueAck): Procedure {
+  if (ack.deliveries.length > MAX_QUEUE_BATCH)
+    return nothing({ refusal: `acknowledges at most ${MAX_QUEUE_BATCH} items at once` });
+  const found = yield ack.deliveries.map(({ id }) => ({ name: CLAIMS + id, wants: 'keys' }));
+  const unchanged: ProcedureDecision['unchanged'][number][] = [];
+  const writes: ProcedureDecision['writes'][number][] = [];
+  const deliveries: QueueDelivery[] = [];
+  for (const [at, { id, token }] of ack.deliveries.entries()) {
+    const claim = found[at]!.records[0];
+    if (claim?.modRevision !== Number(token)) continue;
+    unchanged.push([CLAIMS + id, claim.modRevision]);
+    writes.push([CLAIMS + id, null], [ITEMS + id, null], [ATTEMPTS + id, null]);
+    deliveries.push({ id, attempt: 0n, token, lease: claim.lease });
+  }
+  return { unchanged, writes, result: { deliveries } };
 }
 
 /**

@@ -14,7 +14,7 @@ import { compare, type Op, op } from '../txn.ts';
 import { isHistoryLost, unlessAborted } from '../waiting.ts';
 import { countRead, keysRead, type RecipeClient } from './client.ts';
 
-export interface ProcedureCall extends Partial<Pick<RunRequest, 'add' | 'claim'>> {
+export interface ProcedureCall extends Partial<Omit<RunRequest, 'key'>> {
   readonly key: string;
 }
 
@@ -40,13 +40,9 @@ export async function runOnMember(
   if (performance.now() - (refusedAtMs.get(group) ?? -ASK_AGAIN_MS) < ASK_AGAIN_MS) return null;
   try {
     const request = { ...call, key: toBytes(call.key) };
-    const { header, refusal, sum, items } = await client.kv.rpc.unary(Run, request, 'write', {});
+    const { header, refusal, sum, deliveries } = await client.kv.rpc.unary(Run, request, 'write', {});
     checkRefusal(call, refusal);
-    return {
-      revision: Number(header?.revision),
-      sum: Number(sum),
-      items: items.map(({ id, attempt }) => ({ id, attempt: Number(attempt) })),
-    };
+    return { revision: Number(header?.revision), sum: Number(sum), deliveries };
   } catch (error) {
     const isUnable =
       error instanceof ClientError && (error.status === 'UNIMPLEMENTED' || error.code === 'NOT_CAPABLE');
@@ -67,8 +63,8 @@ export async function runInClient(
   signal: AbortSignal | undefined,
   ...alongside: readonly Op[]
 ): Promise<ProcedureOutcome | null> {
-  const { key, add, claim } = call;
-  const procedure = procedureOf({ add, claim })!;
+  const { key, ...chosen } = call;
+  const procedure = procedureOf(chosen)!;
   let revision = 0;
   const find = async (reads: readonly ProcedureRead[]): Promise<ProcedureFound[]> => {
     const gets = reads.map(({ name, end, limit = 0, wants }) =>
@@ -84,11 +80,12 @@ export async function runInClient(
     revision ||= found.header.revision;
     return reads.map((_, at) => ({
       count: countRead(found, at),
-      records: keysRead(found, at).map(({ name, text, version, modRevision }) => ({
+      records: keysRead(found, at).map(({ name, text, version, modRevision, lease }) => ({
         name: name.slice(key.length),
         text,
         version,
         modRevision,
+        lease,
       })),
     }));
   };

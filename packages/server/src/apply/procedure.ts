@@ -38,11 +38,12 @@ export function* applyProcedure(
   return { kind: 'procedure', revision: currentRevision(transaction), result };
 }
 
-/** A claim touches only keys whose name after the queue's prefix begins with a lower-case letter. */
+/** A queue's procedures touch only keys whose name after its prefix begins with a lower-case letter. */
 export function accessOfProcedure({ key, add, claim }: RunRequest): Access {
-  if (add !== undefined || claim === undefined) return [read(key), write(key)];
+  if (add !== undefined) return [read(key), write(key)];
   const range = [keyOf(key, 'a'), keyOf(key, '{')] as const;
-  return [read(...range), write(...range), { kind: 'write-lease', id: claim.lease }];
+  const access = [read(...range), write(...range)];
+  return claim === undefined ? access : [...access, { kind: 'write-lease', id: claim.lease }];
 }
 
 function* find(
@@ -52,10 +53,12 @@ function* find(
 ): Steps<ProcedureFound> {
   const key = keyOf(root, name);
   const toRecord = (record: KeyRecord): ProcedureRecord => ({
-    name: keyText(record.key).slice(root.length),
+    // The record of a single key would have to be loaded to tell its key.
+    name: end === undefined ? name : keyText(record.key).slice(root.length),
     text: wants === 'values' ? keyText(record.value) : '',
     version: record.version,
     modRevision: record.modRevision,
+    lease: record.lease,
   });
   if (end === undefined) {
     const record = transaction.get(key);

@@ -38,7 +38,7 @@ export function costBytes(operation: Operation | TxnStep): number {
     case 'v2-write':
       return isDeletion(operation.action) ? 0 : PUT_BYTES + operation.path.length + operation.value.length;
     case 'procedure':
-      // A claim is free, so that consumers can empty a queue that is at its quota.
+      // Claims and acks are free, so that consumers can empty a queue that is at its quota.
       return operation.request.add === undefined ? 0 : PUT_BYTES + operation.request.key.length;
     case 'lease-grant':
       return LEASE_BYTES;

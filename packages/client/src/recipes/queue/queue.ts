@@ -1,5 +1,5 @@
 /** A fair work queue with at-least-once delivery. Read `keys.ts` first, and then `take.ts`. */
-import { MAX_CLAIMED_ITEMS } from '@quorate/proto';
+import { MAX_QUEUE_BATCH } from '@quorate/proto';
 import { type Bytes, concatBytes, copyBytes, toBytes } from '../../bytes.ts';
 import { checkOptions, is } from '../../check-options.ts';
 import { localError } from '../../errors.ts';
@@ -10,6 +10,7 @@ import type { KeyValue } from '../../response.ts';
 import type { Transaction } from '../../transact.ts';
 import { compare, type Op, op, type Txn } from '../../txn.ts';
 import { countRead, discard, keysRead, type RecipeClient, renew } from '../client.ts';
+import { runInClient, runOnMember } from '../procedure.ts';
 import { type ConsumeOptions, consume, type Job } from './consume.ts';
 import {
   burial,
@@ -97,7 +98,7 @@ export class Queue {
   }
 
   /**
-   * Like `take`, but it returns all ready items up to `limit`, and never more than 50. They share one TTL,
+   * Like `take`, but it returns all ready items up to `limit`, and never more than 40. They share one TTL,
    * which `extend` restarts for all of them.
    */
   async takeMany(limit: number, options: TakeOptions = {}): Promise<Delivery[]> {
@@ -111,19 +112,14 @@ export class Queue {
     return (await this.ackMany([receipt]))[0]!;
   }
 
-  /** Like `ack` for each receipt, with one write for up to 50 of them. */
+  /** Like `ack` for each receipt, with one write for up to 40 of them. */
   async ackMany(receipts: readonly string[]): Promise<boolean[]> {
     if (!is.strings.accepts(receipts)) throw localError('INVALID_ARGUMENT', 'expected an array of receipts');
-    const { keys } = this;
     const unique = [...new Set(receipts)];
     const parsed = unique.map(parseReceipt);
-    const removal = ({ id }: Receipt) => [
-      op.delete(keys.of('items', id)),
-      op.delete(keys.of('attempts', id)),
-    ];
     const writes: Promise<boolean[]>[] = [];
-    for (let at = 0; at < parsed.length; at += MAX_CLAIMED_ITEMS)
-      writes.push(this.endDeliveries(parsed.slice(at, at + MAX_CLAIMED_ITEMS), removal));
+    for (let at = 0; at < parsed.length; at += MAX_QUEUE_BATCH)
+      writes.push(this.ackBatch(parsed.slice(at, at + MAX_QUEUE_BATCH)));
     const results = (await Promise.all(writes)).flat();
     const acked = new Set(unique.filter((_, at) => results[at]));
     // As with `ack`, a receipt that is given twice succeeds once.
@@ -137,7 +133,7 @@ export class Queue {
   async release(receipt: string, options: DelayOptions = {}): Promise<boolean> {
     const delayMs = checkDelay(checkOptions(options, { delayMs: is.number }).delayMs);
     const parsed = parseReceipt(receipt);
-    if (delayMs === 0) return (await this.endDeliveries([parsed], () => []))[0]!;
+    if (delayMs === 0) return this.endDelivery(parsed);
     return this.moveAside(parsed, ({ value }) => [op.put(delayedKey(this.keys, parsed.id, delayMs), value)]);
   }
 
@@ -201,32 +197,38 @@ export class Queue {
   private async moveAside(receipt: Receipt, to: (item: KeyValue) => Op[]): Promise<boolean> {
     const item = await this.client.kv.get(this.keys.of('items', receipt.id));
     if (item === null) return false;
-    return (await this.endDeliveries([receipt], () => [op.delete(item.key), ...to(item)]))[0]!;
+    return this.endDelivery(receipt, op.delete(item.key), ...to(item));
   }
 
-  /** @returns for each delivery whether it was still going on, and so has had the writes of `writesOf` */
-  private async endDeliveries(
-    receipts: readonly Receipt[],
-    writesOf: (receipt: Receipt) => readonly Op[],
-  ): Promise<boolean[]> {
-    const { client, keys } = this;
-    // Deliveries that share a lease have one token. If they do not all end here, the lease expires by itself.
-    const wholeTakes = [...Map.groupBy(receipts, ({ token }) => token).values()].filter(
-      (shared) => shared.length === shared[0]!.count,
-    );
-    const endings = receipts.map((receipt) => {
-      const claim = toBytes(keys.of('claims', receipt.id));
-      const ending = client.kv.txn().if(compare.createRevision(claim, '=', receipt.token));
-      return op.txn(ending.do(op.delete(claim), ...writesOf(receipt)));
-    });
-    const result = await client.kv
+  /** @returns false, without any of the writes, if the delivery has already ended */
+  private async endDelivery({ id, token, count }: Receipt, ...writes: readonly Op[]): Promise<boolean> {
+    const claim = this.keys.of('claims', id);
+    const result = await this.client.kv
       .txn()
-      .do(...wholeTakes.map(([first]) => op.get(keys.of('claims', first!.id))), ...endings)
+      .if(compare.createRevision(claim, '=', token))
+      .do(op.get(claim), op.delete(claim), ...writes)
       .commit();
-    const spent = wholeTakes.flatMap(([first], at) =>
-      keysRead(result, at).filter(({ createRevision }) => createRevision === first!.token),
-    );
-    await Promise.all(spent.map(({ lease }) => discard(client, lease)));
-    return result.responses.slice(wholeTakes.length).map((each) => each.kind === 'txn' && each.succeeded);
+    if (result.succeeded && count === 1) await discard(this.client, keysRead(result, 0)[0]!.lease);
+    return result.succeeded;
+  }
+
+  private async ackBatch(receipts: readonly Receipt[]): Promise<boolean[]> {
+    const { client, keys } = this;
+    const deliveries = receipts.map(({ id, token }) => ({
+      id,
+      token: BigInt(token),
+      attempt: 0n,
+      lease: 0n,
+    }));
+    const call = { key: keys.root, ack: { deliveries } };
+    let outcome = await runOnMember(client, call);
+    while (outcome === null) outcome = await runInClient(client, call, undefined);
+    const byTake = Map.groupBy(outcome.deliveries!, ({ token }) => Number(token));
+    // The deliveries of a take share a lease. If they do not all end here, it expires by itself.
+    const revocations = [...byTake]
+      .filter(([token, ended]) => ended.length === receipts.find((each) => each.token === token)!.count)
+      .map(([, [first]]) => discard(client, first!.lease));
+    await Promise.all(revocations);
+    return receipts.map(({ id, token }) => byTake.get(token)?.some((ended) => ended.id === id) ?? false);
   }
 }

@@ -2,7 +2,7 @@
  * Waits for items and claims them. The n-th waiter is due the n-th unclaimed item, so one that has died keeps
  * only a single item from the others. Only the first waiter watches the items.
  */
-import { MAX_CLAIMED_ITEMS } from '@quorate/proto';
+import { MAX_QUEUE_BATCH } from '@quorate/proto';
 import { checkOptions, is } from '../../check-options.ts';
 import { printable } from '../../printable.ts';
 import { between, prefix } from '../../range.ts';
@@ -70,7 +70,7 @@ export class Take {
     checkOptions(options, { ttlSec: is.number, ...WAIT_RULES });
     this.client = client;
     this.keys = keys;
-    this.limit = Math.min(limit, MAX_CLAIMED_ITEMS);
+    this.limit = Math.min(limit, MAX_QUEUE_BATCH);
     this.ttlSec = validate(TtlSec, options.ttlSec ?? DEFAULT_TTL_SEC);
     this.signal = options.signal;
     this.wait = new Wait(client, options);
@@ -107,7 +107,7 @@ export class Take {
     const { ahead, isInLine, unclaimed, dueMs } = state;
     if (unclaimed > ahead) {
       // After a burst of pushes, the waiters would otherwise wake one after the other.
-      const left = Math.min(unclaimed - this.limit, MAX_CLAIMED_ITEMS);
+      const left = Math.min(unclaimed - this.limit, MAX_QUEUE_BATCH);
       if (isInLine && ahead === 0 && left > 1) line.wakeNext(left).catch(() => {});
       const deliveries = await this.claim(isInLine ? line.place : '');
       if (deliveries.length > 0) return deliveries;
@@ -151,23 +151,31 @@ export class Take {
       throwIfAborted(signal);
       const call = { key: keys.root, claim: { limit, lease, place } };
       const outcome = (await runOnMember(client, call)) ?? (await runInClient(client, call, signal));
-      if (!outcome?.items?.length) return deliveries;
-      const { items, revision: token } = outcome;
-      const values = await client.kv
-        .txn()
-        .do(...items.map(({ id }) => op.get(keys.of('items', id))))
-        .commit();
-      for (const [at, { id, attempt }] of items.entries()) {
+      if (!outcome?.deliveries?.length) return deliveries;
+      const { deliveries: claimed, revision: token } = outcome;
+      const values = await this.readValues(claimed.map(({ id }) => id));
+      for (const { id, attempt } of claimed) {
+        const value = values.get(keys.of('items', id));
         // It is gone only if this delivery has expired meanwhile.
-        const [found] = keysRead(values, at);
-        const receipt = formatReceipt({ id, token, count: items.length });
-        if (found !== undefined)
-          deliveries.push(printable({ id, value: found.value, attempt, token, receipt }));
+        if (value === undefined) continue;
+        const receipt = formatReceipt({ id, token, count: claimed.length });
+        deliveries.push(printable({ id, value, attempt: Number(attempt), token, receipt }));
       }
       return deliveries;
     } finally {
       // This also undoes a claim whose response was lost.
       if (deliveries.length === 0) await discard(client, lease);
     }
+  }
+
+  /** Items that are claimed together are nearly always neighbours, so that one range has them all. */
+  private async readValues(ids: readonly string[]): Promise<Map<string, Uint8Array>> {
+    const { kv } = this.client;
+    const names = ids.map((id) => this.keys.of('items', id));
+    const { kvs } = await kv.range(between(names[0]!, `${names.at(-1)}\0`), { limit: ids.length });
+    const values = new Map(kvs.map(({ name, value }) => [name, value]));
+    const others = await Promise.all(names.filter((name) => !values.has(name)).map((name) => kv.get(name)));
+    for (const other of others) if (other !== null) values.set(other.name, other.value);
+    return values;
   }
 }

@@ -1,6 +1,6 @@
 /** The Recipes service, which proposes a procedure. `../../apply/procedure.ts` runs it. */
 import type { UnaryCall } from '@quorate/grpc-server';
-import { MAX_CLAIMED_ITEMS, type RunRequest, RunResponse, services } from '@quorate/proto';
+import { MAX_QUEUE_BATCH, type RunRequest, RunResponse, services } from '@quorate/proto';
 import type { ServedMember } from '../../member/views.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, proposeFor, type Route, refuse, unaryRoute } from '../unary.ts';
@@ -11,9 +11,10 @@ export function recipeHandlers(member: ServedMember, header: ResponseHeader): Ro
       refuse(call, 'EMPTY_KEY');
       return;
     }
-    // A claim writes the prefix twice for each item, so it counts as the transaction that would do the same.
-    const copies = 1 + 2 * Math.min(request.claim?.limit ?? 0, MAX_CLAIMED_ITEMS);
-    proposeFor(member, call, { kind: 'procedure', request }, copies * encodedBytes, (error, outcome) => {
+    // The prefix is in several keys of each item, so the call counts as a transaction of that size.
+    const items = Math.min(request.claim?.limit ?? request.ack?.deliveries.length ?? 0, MAX_QUEUE_BATCH);
+    const bytes = encodedBytes + 3 * items * request.key.length;
+    proposeFor(member, call, { kind: 'procedure', request }, bytes, (error, outcome) => {
       if (error !== null) fail(call, error);
       else if (outcome?.kind !== 'procedure') throw new Error('a procedure gave another outcome');
       else call.reply(RunResponse.encode({ header: header.encode(outcome.revision), ...outcome.result }));

@@ -1,0 +1,208 @@
+/** The rows `queue:` and `counter:`. The README says what each measures. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, connect, op } from '@quorate/client';
+import { QUEUES_PREFIX, Queue } from '@quorate/client/recipes';
+import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
+import { median } from '../figures.ts';
+import { processFigures } from '../process-figures.ts';
+import { type Consumer, ctl, http, sdk, type Way } from './callers.ts';
+import { startValkey, type ValkeyServer } from './valkey.ts';
+
+export interface QueueSettings {
+  readonly seconds: number;
+  readonly warmupSec: number;
+  readonly dataDirectory: string;
+}
+
+interface Bed extends QueueSettings {
+  readonly server: ServerProcess;
+  readonly client: Client;
+  readonly valkey: ValkeyServer | null;
+}
+
+export interface QueueRow {
+  readonly name: string;
+  /** @param key a name for its queue or counter @returns null if a program that it needs is missing */
+  measure(bed: Bed, key: string): Promise<string | null>;
+}
+
+const VALUE = 'x'.repeat(100);
+const BATCH = 40;
+const ITEMS_PER_CONSUMER = 10_000;
+const JOB_INTERVAL_MS = 200;
+const WAYS = { SDK: sdk, HTTP: http, ctl };
+
+export const QUEUE_ROWS: readonly QueueRow[] = [
+  ...[10, 100].flatMap((count) => [
+    drainRow('SDK', count, BATCH),
+    drainRow('SDK', count, 1),
+    drainRow('HTTP', count, BATCH),
+    ...(count === 10 ? [drainRow('ctl', count, BATCH)] : []),
+    drainRow('Valkey', count, BATCH),
+    drainRow('Valkey', count, 1),
+  ]),
+  ...[10, 1_000].flatMap((count) => [idleRow('SDK', count), idleRow('HTTP', count)]),
+  idleRow('ctl', 10),
+  ...[64, 640].flatMap((count) => [counterRow('SDK', count), counterRow('HTTP', count)]),
+  counterRow('ctl', 10),
+  counterRow('SDK on etcd', 64),
+];
+
+/** @returns the table */
+export async function measureQueues(rows: readonly QueueRow[], settings: QueueSettings): Promise<string> {
+  const folder = mkdtempSync(join(settings.dataDirectory, 'bench-queues-'));
+  const server = await startQuorate({ dataDirectory: join(folder, 'quorate') });
+  const client = connect({ endpoints: server.endpoint, callTimeoutMs: 60_000 });
+  const valkey = await startValkey(folder);
+  const lines = ['| case | figures |', '|---|---|'];
+  try {
+    for (const [at, { name, measure }] of rows.entries()) {
+      const figures = await measure(
+        { ...settings, dataDirectory: folder, server, client, valkey },
+        `row-${at}`,
+      );
+      lines.push(`| ${name} | ${figures ?? 'left out, since its server is not installed'} |`);
+      console.error(lines.at(-1));
+    }
+  } finally {
+    client.close();
+    await Promise.all([server.stop(), valkey?.stop()]);
+    rmSync(folder, { recursive: true, force: true });
+  }
+  return lines.join('\n');
+}
+
+function drainRow(way: keyof typeof WAYS | 'Valkey', count: number, limit: number): QueueRow {
+  const name = `queue: take and ack, ${count} consumers, ${limit === 1 ? 'one at a time' : `batches of ${limit}`}, ${way}`;
+  // The rows of one size share a queue, which each of them fills up again.
+  const queue = `backlog-${count}`;
+  const backlog = count * ITEMS_PER_CONSUMER;
+  async function measure(bed: Bed, stream: string): Promise<string | null> {
+    const { server, valkey } = bed;
+    if (way === 'Valkey' && valkey === null) return null;
+    const open = (): Consumer =>
+      way === 'Valkey' ? valkey!.consumer(stream) : WAYS[way](server.endpoint, queue);
+    // Valkey's batches are fast, and its cost does not depend on the length of the stream.
+    if (way === 'Valkey') await valkey!.fill(stream, limit === 1 ? 100_000 : 400_000, VALUE);
+    else await fill(bed.client, queue, backlog);
+    const consumers = Array.from({ length: count }, open);
+    const steps = consumers.map((consumer) => async () => (await consumer.takeAndAck(limit, 0)).length);
+    const { perSec, cpuUs } = await repeat(steps, way === 'Valkey' ? valkey!.pid : server.pid, bed);
+    for (const consumer of consumers) consumer.close();
+    return `${whole(perSec)} items a second; server CPU ${whole(cpuUs)} us each`;
+  }
+  return { name, measure };
+}
+
+/** Writes the keys that pushes would, a hundred at a time, until `backlog` items are ready. */
+async function fill(client: Client, name: string, backlog: number): Promise<void> {
+  let missing = backlog - (await new Queue(client, name).stats()).ready;
+  let id = 1e7 * (await client.kv.put(`${QUEUES_PREFIX}${name}/sequence`, '')).header.revision;
+  const put = () => op.put(`${QUEUES_PREFIX}${name}/items/${String(id++).padStart(16, '0')}`, VALUE);
+  const write = async (): Promise<void> => {
+    while (missing > 0) {
+      missing -= 100;
+      const puts = client.kv.txn().do(...Array.from({ length: 100 }, put));
+      await puts.commit();
+    }
+  };
+  await Promise.all(Array.from({ length: 8 }, write));
+}
+
+function idleRow(way: keyof typeof WAYS, count: number): QueueRow {
+  async function measure({ server, client, seconds }: Bed, name: string): Promise<string> {
+    const queue = new Queue(client, name);
+    const consumers = Array.from({ length: count }, () => WAYS[way](server.endpoint, name));
+    const tookMs: number[] = [];
+    const consume = async (consumer: Consumer): Promise<never> => {
+      for (;;)
+        for (const pushedMs of await consumer.takeAndAck(1, 600))
+          tookMs.push(performance.now() - Number(pushedMs));
+    };
+    const ended = Promise.allSettled(consumers.map(consume));
+    const allAreWaiting = async (): Promise<void> => {
+      for (let polls = 0; polls < 600; polls++) {
+        const { ready, delivered, waiting } = await queue.stats();
+        if (ready + delivered === 0 && waiting === count) return;
+        await sleep(100);
+      }
+      throw new Error('a consumer has failed');
+    };
+    /** @returns the server's share of a core */
+    const pushJobs = async (jobs: number): Promise<number> => {
+      const [beganMs, before] = [performance.now(), processFigures([server.pid])];
+      for (let job = 0; job < jobs; job++)
+        await Promise.all([queue.push(`${performance.now()}`), sleep(JOB_INTERVAL_MS)]);
+      return (1000 * (processFigures([server.pid]).cpuSec - before.cpuSec)) / (performance.now() - beganMs);
+    };
+    await allAreWaiting();
+    // Waiters renew their places every 3.3 s, so the measurement has to be as long.
+    const share = await pushJobs(Math.ceil((2_800 * seconds) / JOB_INTERVAL_MS));
+    await allAreWaiting();
+    for (const consumer of consumers) consumer.close();
+    await ended;
+    const times = `${median(tookMs).toFixed(1)} ms, at most ${Math.max(...tookMs).toFixed(1)} ms`;
+    return `server CPU ${(100 * share).toFixed(1)} % of a core; from push to ack ${times}`;
+  }
+  return { name: `queue: 5 jobs a second, ${whole(count)} idle consumers, ${way}`, measure };
+}
+
+function counterRow(way: keyof typeof WAYS | 'SDK on etcd', count: number): QueueRow {
+  async function run(open: Way, { endpoint, pid }: ServerProcess, name: string, bed: Bed): Promise<string> {
+    const callers = Array.from({ length: count }, () => open(endpoint, name));
+    const sums = new Set<number>();
+    const steps = callers.map((caller) => async (): Promise<number> => {
+      const sum = await caller.add();
+      if (sums.has(sum)) throw new Error(`two additions have returned ${sum}`);
+      sums.add(sum);
+      return 1;
+    });
+    const { perSec, cpuUs, p99Ms, each } = await repeat(steps, pid, bed);
+    for (const caller of callers) caller.close();
+    const fairness = `${Math.min(...each)} to ${Math.max(...each)} for one client`;
+    return `${whole(perSec)} adds a second, ${fairness}; p99 ${p99Ms.toFixed(1)} ms; server CPU ${whole(cpuUs)} us each`;
+  }
+  async function measure(bed: Bed, name: string): Promise<string | null> {
+    if (way !== 'SDK on etcd') return run(WAYS[way], bed.server, name, bed);
+    if (findEtcd() === null) return null;
+    const etcd = await startEtcd({ dataDirectory: join(bed.dataDirectory, 'etcd') });
+    return run(sdk, etcd, name, bed).finally(() => etcd.stop());
+  }
+  return { name: `counter: ${count} clients, ${way}`, measure };
+}
+
+/**
+ * Repeats all steps side by side, first to warm up and then to count.
+ * @param steps each returns how much it has done, and is not called again after it has done nothing
+ */
+async function repeat(steps: readonly (() => Promise<number>)[], pid: number, settings: QueueSettings) {
+  const round = async (seconds: number) => {
+    const [beganMs, before] = [performance.now(), processFigures([pid])];
+    const tookMs: number[] = [];
+    const loop = async (step: () => Promise<number>): Promise<number> => {
+      for (let total = 0; ;) {
+        const calledMs = performance.now();
+        const done = await step();
+        total += done;
+        tookMs.push(performance.now() - calledMs);
+        if (done === 0 || performance.now() - beganMs > 1000 * seconds) return total;
+      }
+    };
+    const each = await Promise.all(steps.map(loop));
+    const total = each.reduce((sum, done) => sum + done);
+    return {
+      each,
+      perSec: (1000 * total) / (performance.now() - beganMs),
+      cpuUs: (1e6 * (processFigures([pid]).cpuSec - before.cpuSec)) / total,
+      p99Ms: tookMs.sort((a, b) => a - b)[Math.floor(0.99 * tookMs.length)]!,
+    };
+  };
+  await round(settings.warmupSec);
+  return round(settings.seconds);
+}
+
+function whole(number: number): string {
+  return Math.round(number).toLocaleString('en');
+}
