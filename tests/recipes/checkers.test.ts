@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   checkBarrier,
+  checkJobs,
   checkListings,
   checkLock,
   checkNumbers,
@@ -9,10 +10,16 @@ import {
 } from './checkers.ts';
 
 const at = (ms: number) => ({ startMs: ms, endMs: ms + 1 });
-const queue = (...deliveries: [number, SeenDelivery['outcome']][]) =>
+const queue = (...deliveries: [number, SeenDelivery['outcome'], number?][]) =>
   checkQueue(
     ['a'],
-    deliveries.map(([ms, outcome]) => ({ ...at(ms), value: 'a', token: ms, outcome })),
+    deliveries.map(([ms, outcome, hiddenUntilMs]) => ({
+      ...at(ms),
+      value: 'a',
+      token: ms,
+      outcome,
+      hiddenUntilMs,
+    })),
     10,
   );
 const numbers = (...values: number[]) =>
@@ -33,6 +40,10 @@ test.each([
   ['lost: a', queue([0, 'abandoned'])],
   ['held by two: a', queue([0, 'abandoned'], [5, 'acked'])],
   ['delivered after its ack: a', queue([0, 'acked'], [20, 'acked'])],
+  ['', queue([0, 'buried', 4], [5, 'released', 7], [8, 'acked'])],
+  ['lost: a', queue([0, 'buried'])],
+  ['delivered too early: a', queue([0, 'released', 9], [5, 'acked'])],
+  ['never handled: a,handled without its transaction: c', checkJobs(['a', 'b'], new Set(['b', 'c']))],
   ['two holders share a token', checkLock([{ token: 1, writes: [] }, { token: 1, writes: [] }])],
   ['1 wrote after 2', checkLock([{ token: 1, writes: [3, 5] }, { token: 2, writes: [4] }])],
   ['drawn twice: 1', numbers(1, 1)],

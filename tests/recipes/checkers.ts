@@ -9,7 +9,9 @@ export interface Span {
 export interface SeenDelivery extends Span {
   readonly value: string;
   readonly token: number;
-  readonly outcome: 'acked' | 'ack-refused' | 'ack-unknown' | 'released' | 'abandoned';
+  readonly outcome: 'acked' | 'ack-refused' | 'ack-unknown' | 'released' | 'abandoned' | 'buried';
+  /** The item must not be delivered before this time: the end of its delay, or its revival. */
+  readonly hiddenUntilMs?: number;
 }
 
 /** @param pushed the confirmed pushes, all distinct, to a queue that has since been drained */
@@ -30,11 +32,25 @@ export function checkQueue(
   for (const [value, ofItem] of byValue) {
     for (const [earlier, later] of neighbours(ofItem)) {
       if (earlier.outcome === 'acked') violations.push(`delivered after its ack: ${value}`);
-      const isWithinLease = earlier.outcome !== 'released' && later.endMs < earlier.startMs + ttlMs;
+      if (later.endMs < (earlier.hiddenUntilMs ?? 0)) violations.push(`delivered too early: ${value}`);
+      const isGivenBack = earlier.outcome === 'released' || earlier.outcome === 'buried';
+      const isWithinLease = !isGivenBack && later.endMs < earlier.startMs + ttlMs;
       if (isWithinLease || earlier.token === later.token) violations.push(`held by two: ${value}`);
     }
   }
   return violations;
+}
+
+/**
+ * @param stored the jobs whose transaction has committed, as the key that it wrote shows
+ * @param handled those that a handler has been given
+ */
+export function checkJobs(stored: readonly string[], handled: ReadonlySet<string>): string[] {
+  const committed = new Set(stored);
+  return [
+    ...[...committed.difference(handled)].map((job) => `never handled: ${job}`),
+    ...[...handled.difference(committed)].map((job) => `handled without its transaction: ${job}`),
+  ];
 }
 
 export interface Hold {

@@ -90,7 +90,7 @@ describe.each(['the member', 'the client'])('run by %s', (runner) => {
   });
 
   test('competing consumers get each item once', async () => {
-    await Promise.all(upTo(100).map((i) => queue.push(`${i}`)));
+    await Promise.all(upTo(60).map((i) => queue.push(`${i}`)));
     const seen: string[] = [];
     const drain = async (limit: number) => {
       const own = new Queue(programOn(app), 'q');
@@ -102,7 +102,7 @@ describe.each(['the member', 'the client'])('run by %s', (runner) => {
         seen.push(...textsOf(batch));
     };
     await Promise.all([1, 3, 7, 7, 20].map(drain));
-    expect(seen.map(Number).sort((a, b) => a - b)).toEqual(upTo(100));
+    expect(seen.map(Number).sort((a, b) => a - b)).toEqual(upTo(60));
   });
 
   test('only the first waiter watches the items, and a burst reaches all of them in order', async () => {

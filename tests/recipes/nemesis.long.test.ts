@@ -1,13 +1,12 @@
 /** Every recipe at once, through the SDK, HTTP and DNS, while members are killed, paused and partitioned. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, lock, op, openLeaseSession, prefix, toText } from '@quorate/client';
+import { connect, lock, op, openLeaseSession, prefix } from '@quorate/client';
 import {
   Barrier,
   Counter,
   createKey,
   createSequentialKey,
   type Listing,
-  Queue,
   ServiceRegistry,
 } from '@quorate/client/recipes';
 import { Cluster, FAULTS, findEtcd, HistoryRecorder, Random, stablePorts } from '@quorate/testing';
@@ -18,12 +17,11 @@ import {
   checkBarrier,
   checkListings,
   checkLock,
-  checkQueue,
   type Death,
   type Hold,
-  type SeenDelivery,
   type Sighting,
 } from './checkers.ts';
+import { queueWorkload, workerWorkload } from './queue-workloads.ts';
 import { currentSrvTargets, eventually, http, startTarget } from './support.ts';
 import { type Bed, Loops, now, numberWorkload, TTL_SEC, unanswered, type Workload } from './workload.ts';
 
@@ -33,45 +31,6 @@ const PLAN = ['kill-leader', 'pause-leader-3x', 'partition-leader', 'partition-f
 /** The TTL, the election timeout that a new leader adds to it, and room for a loaded machine. */
 const LISTED_LIMIT_MS = TTL_SEC * 1000 + 1000 + 5000;
 const CALL_MS = 2_500;
-
-function queueWorkload({ client, random, producers, consumers, call }: Bed): Workload {
-  const queue = new Queue(client, 'jobs');
-  const pushed: string[] = [];
-  const deliveries: SeenDelivery[] = [];
-  let next = 0;
-  producers.add(1, async () => {
-    const value = String(next++);
-    await (next % 2 ? queue.push(value) : call('POST /queues/jobs', { value }));
-    pushed.push(value);
-    await sleep(100);
-  });
-  consumers.add(4, async (worker) => {
-    const startMs = now();
-    const taken = await (worker % 2
-      ? queue.take({ ttlSec: TTL_SEC, waitMs: 500 }).then((d) => d && { ...d, value: toText(d.value) })
-      : call<{ value: string; token: number; receipt: string } | null>('POST /queues/jobs/take?wait=1', {
-          ttlSec: TTL_SEC,
-        }));
-    if (taken === null) return;
-    const endMs = now();
-    const plan = random.int(12);
-    let outcome: SeenDelivery['outcome'] = plan === 0 ? 'released' : 'abandoned';
-    if (plan === 0) await queue.release(taken.receipt).catch(() => {});
-    if (plan === 2) await sleep(TTL_SEC * 1000 + 700);
-    if (plan >= 2)
-      outcome = await queue.ack(taken.receipt).then(
-        (ok) => (ok ? 'acked' : 'ack-refused'),
-        () => 'ack-unknown',
-      );
-    deliveries.push({ ...taken, startMs, endMs, outcome });
-  });
-  const count = (wanted: string) => deliveries.filter(({ outcome }) => outcome === wanted).length;
-  return {
-    coverage: () => ({ acked: count('acked'), expired: count('abandoned') + count('ack-refused') }),
-    drained: async () => expect(await queue.stats()).toMatchObject({ ready: 0, delivered: 0 }),
-    check: () => checkQueue(pushed, deliveries, TTL_SEC * 1000),
-  };
-}
 
 function lockWorkload({ client, random, producers }: Bed): Workload {
   const holds: Hold[] = [];
@@ -260,7 +219,8 @@ test(`the recipes keep their guarantees under faults (QUORATE_SEED=${SEED})`, as
   const workloads = [
     await registryWorkload(bed, dnsPorts),
     ...(await applicationWorkloads(bed)),
-    queueWorkload(bed),
+    queueWorkload(bed, true),
+    workerWorkload(bed),
     lockWorkload(bed),
     barrierWorkload(bed),
     numberWorkload(bed, 'increments', [
@@ -281,6 +241,18 @@ test.skipIf(findEtcd() === null)(
     const cluster = await Cluster.start({ kind: 'etcd', size: 3 });
     const bed = bedOn(cluster);
     const plan = ['kill-all', 'pause-leader-3x', 'partition-leader'];
-    await runUnderFaults(cluster, bed, await applicationWorkloads(bed), plan);
+    // Each namespace competes as a program of its own would.
+    const adders = [1, 2, 3].map(() => new Counter(bed.client.namespace('counted/'), 'c'));
+    const workloads = [
+      ...(await applicationWorkloads(bed)),
+      queueWorkload(bed, false),
+      workerWorkload(bed),
+      numberWorkload(
+        bed,
+        'increments',
+        adders.map((counter) => () => counter.add()),
+      ),
+    ];
+    await runUnderFaults(cluster, bed, workloads, plan);
   },
 );

@@ -24,13 +24,15 @@ interface Bed extends QueueSettings {
 
 export interface QueueRow {
   readonly name: string;
+  /** It is the first to run its code, which V8 takes seconds to optimise. So it runs twice. */
+  readonly isCold?: boolean;
   /** @param key a name for its queue or counter @returns null if a program that it needs is missing */
   measure(bed: Bed, key: string): Promise<string | null>;
 }
 
 const VALUE = 'x'.repeat(100);
 const BATCH = 40;
-const ITEMS_PER_CONSUMER = 10_000;
+const ITEMS_PER_CONSUMER = 5_000;
 const JOB_INTERVAL_MS = 200;
 const WAYS = { SDK: sdk, HTTP: http, ctl };
 
@@ -56,13 +58,12 @@ export async function measureQueues(rows: readonly QueueRow[], settings: QueueSe
   const server = await startQuorate({ dataDirectory: join(folder, 'quorate') });
   const client = connect({ endpoints: server.endpoint, callTimeoutMs: 60_000 });
   const valkey = await startValkey(folder);
+  const bed = { ...settings, dataDirectory: folder, server, client, valkey };
   const lines = ['| case | figures |', '|---|---|'];
   try {
-    for (const [at, { name, measure }] of rows.entries()) {
-      const figures = await measure(
-        { ...settings, dataDirectory: folder, server, client, valkey },
-        `row-${at}`,
-      );
+    for (const [at, { name, isCold, measure }] of rows.entries()) {
+      if (isCold) await measure(bed, `cold-${at}`);
+      const figures = await measure(bed, `row-${at}`);
       lines.push(`| ${name} | ${figures ?? 'left out, since its server is not installed'} |`);
       console.error(lines.at(-1));
     }
@@ -85,7 +86,7 @@ function drainRow(way: keyof typeof WAYS | 'Valkey', count: number, limit: numbe
     const open = (): Consumer =>
       way === 'Valkey' ? valkey!.consumer(stream) : WAYS[way](server.endpoint, queue);
     // Valkey's batches are fast, and its cost does not depend on the length of the stream.
-    if (way === 'Valkey') await valkey!.fill(stream, limit === 1 ? 100_000 : 400_000, VALUE);
+    if (way === 'Valkey') await valkey!.fill(stream, limit === 1 ? 50_000 : 300_000, VALUE);
     else await fill(bed.client, queue, backlog);
     const consumers = Array.from({ length: count }, open);
     const steps = consumers.map((consumer) => async () => (await consumer.takeAndAck(limit, 0)).length);
@@ -93,7 +94,7 @@ function drainRow(way: keyof typeof WAYS | 'Valkey', count: number, limit: numbe
     for (const consumer of consumers) consumer.close();
     return `${whole(perSec)} items a second; server CPU ${whole(cpuUs)} us each`;
   }
-  return { name, measure };
+  return { name, isCold: way === 'SDK' && count === 10 && limit > 1, measure };
 }
 
 /** Writes the keys that pushes would, a hundred at a time, until `backlog` items are ready. */
@@ -138,7 +139,7 @@ function idleRow(way: keyof typeof WAYS, count: number): QueueRow {
       return (1000 * (processFigures([server.pid]).cpuSec - before.cpuSec)) / (performance.now() - beganMs);
     };
     await allAreWaiting();
-    // Waiters renew their places every 3.3 s, so the measurement has to be as long.
+    // Waiters renew their places every 3.3 s, so the default measurement is about as long.
     const share = await pushJobs(Math.ceil((2_800 * seconds) / JOB_INTERVAL_MS));
     await allAreWaiting();
     for (const consumer of consumers) consumer.close();
@@ -170,7 +171,7 @@ function counterRow(way: keyof typeof WAYS | 'SDK on etcd', count: number): Queu
     const etcd = await startEtcd({ dataDirectory: join(bed.dataDirectory, 'etcd') });
     return run(sdk, etcd, name, bed).finally(() => etcd.stop());
   }
-  return { name: `counter: ${count} clients, ${way}`, measure };
+  return { name: `counter: ${count} clients, ${way}`, isCold: way === 'SDK' && count === 64, measure };
 }
 
 /**

@@ -111,20 +111,23 @@ export class Take {
       if (isInLine && ahead === 0 && left > 1) line.wakeNext(left).catch(() => {});
       const deliveries = await this.claim(isInLine ? line.place : '');
       if (deliveries.length > 0) return deliveries;
-      // Another consumer was faster. In line, the two no longer want the same items.
-      if (!isInLine) await line.join(state);
+      // Another consumer was faster. The losers take turns, since their batches would overlap again.
+      if (isInLine && ahead === 0) return undefined;
     } else if (dueMs <= Date.now()) return undefined;
     else if (wait.isOver) return [];
-    else if (!isInLine) await line.join(state);
-    else if (state.predecessor === null) {
-      // The range has `claims/`, `delayed/` and `items/`, but neither `sequence` nor the line.
-      const changes = between(keys.of('claims'), prefix(keys.of('items')).end);
-      await wait.forChange(changes, state.revision, Math.min(RECHECK_MS, dueMs - Date.now()));
-    } else {
-      const recheckMs = Math.min(Math.max(RECHECK_MS, RECHECK_MS_PER_WAITER * ahead), MAX_RECHECK_MS);
-      await wait.forChange(state.predecessor, state.revision, recheckMs);
-    }
+    await (isInLine ? this.waitInLine(state) : line.join(state));
     return undefined;
+  }
+
+  private waitInLine({ ahead, predecessor, revision, dueMs }: QueueState): Promise<void> {
+    const { keys, wait } = this;
+    if (predecessor !== null) {
+      const recheckMs = Math.min(Math.max(RECHECK_MS, RECHECK_MS_PER_WAITER * ahead), MAX_RECHECK_MS);
+      return wait.forChange(predecessor, revision, recheckMs);
+    }
+    // The range has `claims/`, `delayed/` and `items/`, but neither `sequence` nor the line.
+    const changes = between(keys.of('claims'), prefix(keys.of('items')).end);
+    return wait.forChange(changes, revision, Math.min(RECHECK_MS, dueMs - Date.now()));
   }
 
   private async read(): Promise<QueueState> {

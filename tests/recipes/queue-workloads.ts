@@ -1,0 +1,141 @@
+/** The queue's part of the nemesis test: consumers that take items themselves, and workers. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ClientError, prefix, toText } from '@quorate/client';
+import { type Job, Queue } from '@quorate/client/recipes';
+import { expect, onTestFinished } from 'vitest';
+import { checkJobs, checkQueue, type SeenDelivery } from './checkers.ts';
+import { type Bed, now, TTL_SEC, type Workload } from './workload.ts';
+
+const DELAY_MS = 500;
+/** A delay is in whole milliseconds of the wall clock, which may also be adjusted meanwhile. */
+const CLOCK_SLACK_MS = 50;
+const EMPTY = { ready: 0, delivered: 0, delayed: 0, dead: 0 };
+
+interface Taken {
+  readonly id: string;
+  readonly value: string;
+  readonly token: number;
+  readonly receipt: string;
+}
+
+/** @param hasHttp whether half of the calls go to the members' HTTP routes */
+export function queueWorkload(
+  { client, random, producers, consumers, call }: Bed,
+  hasHttp: boolean,
+): Workload {
+  const queue = new Queue(client, 'jobs');
+  const pushed: string[] = [];
+  const deliveries: SeenDelivery[] = [];
+  const everBuried = new Set<string>();
+  const resting = new Set<string>();
+  let next = 0;
+  producers.add(1, async () => {
+    const value = String(next++);
+    await (hasHttp && next % 2 ? call('POST /queues/jobs', { value }) : queue.push(value));
+    pushed.push(value);
+    await sleep(100);
+  });
+
+  async function take(worker: number): Promise<Taken[]> {
+    const [limit, ttlSec] = [1 + random.int(3), TTL_SEC];
+    if (hasHttp && worker % 2)
+      return (await call<{ deliveries: Taken[] }>('POST /queues/jobs/take?wait=1', { limit, ttlSec }))
+        .deliveries;
+    const taken = await queue.takeMany(limit, { ttlSec, waitMs: 500 });
+    return taken.map((each) => ({ ...each, value: toText(each.value) }));
+  }
+
+  async function settle({ id, receipt }: Taken): Promise<Pick<SeenDelivery, 'outcome' | 'hiddenUntilMs'>> {
+    const plan = random.int(14);
+    if (plan === 0) return { outcome: 'abandoned' };
+    if (plan === 1 || plan === 2) {
+      const delayMs = plan === 1 ? 0 : DELAY_MS;
+      const dueMs = now() + delayMs - CLOCK_SLACK_MS;
+      const isReleased = await queue.release(receipt, { delayMs }).catch(() => false);
+      return { outcome: 'released', hiddenUntilMs: isReleased ? dueMs : 0 };
+    }
+    if (plan === 3 && !everBuried.has(id)) {
+      // Only once, since a revival that arrives late would end a second burial.
+      everBuried.add(id);
+      resting.add(id);
+      const isBuried = await queue.bury(receipt).catch(() => false);
+      await sleep(DELAY_MS);
+      const revivedMs = now();
+      resting.delete(id);
+      await queue.revive(id).catch(() => {});
+      return { outcome: 'buried', hiddenUntilMs: isBuried ? revivedMs : 0 };
+    }
+    if (plan === 4) await sleep(TTL_SEC * 1000 + 700);
+    return queue.ack(receipt).then(
+      (isAcked) => ({ outcome: isAcked ? 'acked' : 'ack-refused' }),
+      () => ({ outcome: 'ack-unknown' }),
+    );
+  }
+
+  consumers.add(4, async (worker) => {
+    const startMs = now();
+    const batch = await take(worker);
+    const endMs = now();
+    await Promise.all(
+      batch.map(async (taken) => deliveries.push({ ...taken, startMs, endMs, ...(await settle(taken)) })),
+    );
+  });
+  const count = (wanted: string) => deliveries.filter(({ outcome }) => outcome === wanted).length;
+  return {
+    coverage: () => ({
+      acked: count('acked'),
+      expired: count('abandoned') + count('ack-refused'),
+      released: count('released'),
+      buried: count('buried'),
+    }),
+    async drained() {
+      // These are left by burials and revivals that got no answer.
+      for (const { id } of await queue.deadLetters()) if (!resting.has(id)) await queue.revive(id);
+      expect(await queue.stats()).toMatchObject(EMPTY);
+    },
+    check: () => checkQueue(pushed, deliveries, TTL_SEC * 1000),
+  };
+}
+
+/** Jobs are pushed in transactions, of which some fail. Two workers consume them, and often fail too. */
+export function workerWorkload({ client, random, producers }: Bed): Workload {
+  const queue = new Queue(client, 'work');
+  const handled = new Set<string>();
+  let stored: string[] = [];
+  let [next, retries] = [0, 0];
+  producers.add(1, async () => {
+    const job = String(next++);
+    await client.transact(async (transaction) => {
+      transaction.put(`work/${job}`, '');
+      await queue.push(job, { transaction, delayMs: random.pick([0, DELAY_MS]) });
+      if (random.chance(0.2)) throw new ClientError('CANCELLED', 'rolled back', { status: 'CANCELLED' });
+    });
+    await sleep(300);
+  });
+  const handler = ({ value, attempt }: Job): void => {
+    if (random.chance(0.3)) throw new Error('try again');
+    if (attempt > 1) retries++;
+    handled.add(toText(value));
+  };
+  const stopping = new AbortController();
+  onTestFinished(() => stopping.abort());
+  const options = {
+    concurrency: 3,
+    maxAttempts: Infinity,
+    backoff: 100,
+    ttlSec: TTL_SEC,
+    signal: stopping.signal,
+  };
+  const failures: string[] = [];
+  for (const _ of [1, 2])
+    queue.consume(handler, options).catch((error) => failures.push(`a worker ended: ${error}`));
+  return {
+    coverage: () => ({ retries }),
+    async drained() {
+      expect(await queue.stats()).toMatchObject(EMPTY);
+      stored = (await client.kv.range(prefix('work/'))).kvs.map(({ name }) => name.slice('work/'.length));
+      expect(stored.filter((job) => !handled.has(job))).toEqual([]);
+    },
+    check: () => [...failures, ...checkJobs(stored, handled)],
+  };
+}
