@@ -35,8 +35,6 @@ export interface Transaction {
   put(key: Bytes, value: Bytes, options?: Lifetime): void;
   /** Deletes one key when the transaction commits. */
   delete(key: Bytes): void;
-  /** @internal Adds an operation on a key that the function does not use otherwise, as `Txn.do` does. */
-  do(added: Op): void;
 }
 
 const RULES: Rules<TransactOptions> = { guard: is.object, signal: is.signal };
@@ -128,6 +126,7 @@ class Run implements Transaction {
     this.write({ key: copyBytes(key), value: null, lifetime: {} });
   }
 
+  /** For `Queue.push`. Like `Txn.do`, it adds an operation, on a key that the function does not use. */
   do(added: Op): void {
     this.checkIsRunning();
     this.added.push(added);

@@ -77,8 +77,11 @@ export class Queue {
     const id = padded((await client.kv.put(`${keys.root}sequence`, '', call)).header.revision);
     const key = isDelayed ? delayedKey(keys, id, delayMs!) : keys.of('items', id);
     if (transaction === undefined) await client.kv.put(key, bytes, call);
-    // The transaction may belong to another namespace.
-    else transaction.do(absolute(op.put(concatBytes(client.keyPrefix ?? toBytes(''), toBytes(key)), bytes)));
+    else {
+      // The transaction may belong to another namespace. `PUSH_RULES` has checked that it has this method.
+      const wholeKey = concatBytes(client.keyPrefix ?? toBytes(''), toBytes(key));
+      (transaction as Pick<Txn, 'do'>).do(absolute(op.put(wholeKey, bytes)));
+    }
     return id;
   }
 
