@@ -1,13 +1,12 @@
 /**
  * The executable: one CommonJS script per thread, with our packages and their pure JavaScript dependencies.
- * What the main one imports dynamically (HTTP, TLS, YAML) is kept apart, see `src/lazy-parts.ts`.
+ * What the main one imports dynamically (HTTP, TLS, YAML) is kept apart, see `src/unsafe/lazy-parts.ts`.
  *
  * tsup cannot produce this layout. It would wrap every module that a dynamic import reaches in a lazy
  * initialiser, which turns its constants and classes into variables that V8 has to load and check.
  */
 import type { RolldownOptions } from 'rolldown';
 import { OUT_FOLDER } from '../../tsup.base.ts';
-import { privateMembersPlugin } from './build/private-members.ts';
 import { governedPlugin, programPlugin } from './build/program-plugin.ts';
 
 const SCRIPTS = {
@@ -32,7 +31,6 @@ export default Object.entries(SCRIPTS).map(
     // What a script shares with its lazy parts stays in the script.
     preserveEntrySignatures: false,
     plugins: [
-      privateMembersPlugin,
       plugin,
       name === 'mvcc/writer-worker' && governedPlugin(source, { servesClients: false }),
       name === 'server/connection-worker' && governedPlugin(source, { servesClients: true }),

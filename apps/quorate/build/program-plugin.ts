@@ -10,7 +10,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Plugin } from 'rolldown';
-import { packParts, partsFileOf } from '../src/lazy-parts.ts';
+import { packParts, partsFileOf } from '../src/unsafe/lazy-parts.ts';
 
 const PACKAGE = /\/packages\/([^/]+)\/src\//;
 

@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import { makeBlocking } from '@quorate/ctl/program';
 
 /**
  * Ends the process now, as a signal would; see _exit(2).
@@ -30,7 +31,5 @@ export function endBySignal(name: NodeJS.Signals): void {
  * would fail to write to them.
  */
 function restoreOutput(): void {
-  for (const stream of [process.stdout, process.stderr]) {
-    (stream as { _handle?: { setBlocking?(isBlocking: boolean): void } })._handle?.setBlocking?.(true);
-  }
+  for (const stream of [process.stdout, process.stderr]) makeBlocking(stream);
 }

@@ -3,10 +3,10 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { getCompileCacheDir } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { setFlagsFromString } from 'node:v8';
-import { CachedScript } from './cached-script.ts';
 import { keepCompiledCode, STARTED_CHANNEL } from './compiled-code.ts';
-import { requireWithParts } from './lazy-parts.ts';
+import { CachedScript } from './unsafe/cached-script.ts';
+import { requireWithParts } from './unsafe/lazy-parts.ts';
+import { letWorkersSizeTheirHeaps } from './unsafe/v8-flags.ts';
 
 // The first process of a container gets no signal that it does not handle, and loading takes a while.
 for (const signal of process.pid === 1 ? (['SIGTERM', 'SIGINT'] as const) : []) {
@@ -18,9 +18,7 @@ process.env.UV_THREADPOOL_SIZE ??= '8';
 process.env.MIMALLOC_ALLOW_THP ??= '0';
 // lmdb would load a MessagePack addon into each thread, although the store only holds bytes.
 process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED ??= 'true';
-// This thread's heap is set up. Left in place, the maximum would override the `resourceLimits` of workers.
-// With the minimum, connection threads start at their full size, and need no growth (`young-growth.ts`).
-setFlagsFromString('--min-semi-space-size=2 --max-semi-space-size=0');
+letWorkersSizeTheirHeaps();
 
 keepCompiledCode(process.env);
 const file = fileURLToPath(new URL('./main.cjs', import.meta.url));

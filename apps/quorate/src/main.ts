@@ -8,7 +8,6 @@
 
 import { channel } from 'node:diagnostics_channel';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
 import {
   ConfigError,
   createLogger,
@@ -29,9 +28,7 @@ import { STARTED_CHANNEL, StartCoverage } from './compiled-code.ts';
 import { endBySignal, exitAtOnce } from './exit.ts';
 import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
-import { useServingFlags, withStartFlags } from './memory/serving-flags.ts';
 import { ThreadHeaps } from './memory/thread-heaps.ts';
-import { YoungGrowth } from './memory/young-growth.ts';
 import { notifySystemd } from './systemd.ts';
 import { quorateVersion } from './version.ts';
 
@@ -102,9 +99,7 @@ async function serve(config: ServerConfig): Promise<void> {
     'data-dir': config.dataDir,
   });
   let server: Server | null = null;
-  const youngGrowth = new YoungGrowth(setFlagsFromString);
   const threads = new ThreadHeaps();
-  process.on('worker', (worker) => youngGrowth.noteWorker(worker));
   // After an uncaught error the state is unknown, so the process exits without answering anything else.
   guardProcess(log, () => exitAtOnce(EXIT_FAILURE));
   const signal = onFirstSignal(log, (name) => {
@@ -125,12 +120,11 @@ async function serve(config: ServerConfig): Promise<void> {
     // A recovery that is refused must not look like a success to its script.
     exitAtOnce(config.forceNewCluster ? EXIT_FAILURE : exitStatusOf(error));
   }
-  useServingFlags(youngGrowth);
   const hadKeys = server.member.store.revision > 1;
   setTimeout(() => {
-    // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
-    withStartFlags(youngGrowth, () => channel(STARTED_CHANNEL).publish(coverageOf(server, hadKeys)));
-    governProcess(config.memory.garbageBytes, youngGrowth, threads, server);
+    // The cache is saved first: it is only valid for the flags of the start, and the governor changes one.
+    channel(STARTED_CHANNEL).publish(coverageOf(server, hadKeys));
+    governProcess(config.memory.garbageBytes, threads, server);
   }, SETTLE_MS).unref();
   server.whenJoined(() => announceReady(log));
   server.whenJoined(() => void upkeep?.finishSetup(setupDir!, config, log));

@@ -10,7 +10,7 @@ function setUp() {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'program.cjs');
   const launcher = (coverage: number) => `
-    import { CachedScript } from ${JSON.stringify(new URL('../src/cached-script.ts', import.meta.url).href)};
+    import { CachedScript } from ${JSON.stringify(new URL('../src/unsafe/cached-script.ts', import.meta.url).href)};
     const script = new CachedScript(${JSON.stringify(file)}, ${JSON.stringify(folder)});
     script.run({ coverage: ${coverage} }, () => {});
     script.saveCache(${coverage});

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { packParts, partsFileOf, requireWithParts } from '../src/lazy-parts.ts';
+import { packParts, partsFileOf, requireWithParts } from '../src/unsafe/lazy-parts.ts';
 
 const pack = (parts: Record<string, string>) => packParts(new Map(Object.entries(parts)));
 

@@ -11,8 +11,6 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
     percent: 0,
     headroomMib: 12,
     footprintMib: 40,
-    youngMib: 1,
-    youngGrows: true,
     youngBuffersMib: 0,
     putMib: 0,
   };
@@ -23,10 +21,6 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
       footprintBytes: () => state.footprintMib * MIB,
       setGrowth(percent) {
         state.percent = percent;
-      },
-      youngBytes: () => state.youngMib * MIB,
-      setYoungGrowth(isAllowed) {
-        state.youngGrows = isAllowed;
       },
       setYoungBuffers(bytes) {
         state.youngBuffersMib = bytes / MIB;
@@ -84,29 +78,6 @@ test("without a memory limit, the buffers of large puts get V8's own 64 MiB", ()
   state.putMib += 100;
   tick(1);
   expect(state.youngBuffersMib).toBe(64);
-});
-
-test('the young generation doubles only when scavenges stay costly, within the budget', () => {
-  const { governor, state, tick } = simulate(32 * MIB);
-  const sizes = [6, 6, 6, 4, 6, 6, 6, 6, 6, 6, 6].map((scavengeMs) => {
-    for (let i = 0; i < 10; i++) {
-      if (state.youngGrows) state.youngMib *= 2;
-      governor.scavenged(scavengeMs);
-    }
-    tick(1);
-    return state.youngMib;
-  });
-  expect(sizes).toEqual([8, 8, 8, 8, 8, 8, 8, 8, 16, 32, 32]);
-});
-
-test('scavenges that had to wait for a core do not make the young generation grow', () => {
-  const { governor, state, tick } = simulate();
-  state.youngMib = 8;
-  for (let second = 0; second < 8; second++) {
-    for (const tookMs of [1, 1, 90, 1, 1]) governor.scavenged(tookMs);
-    tick(1);
-  }
-  expect(state.youngGrows).toBe(false);
 });
 
 test('collections of an idle process are no sign of garbage', () => {

@@ -7,22 +7,19 @@
 import { constants, fstatSync, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
+import { makeBlocking } from './unsafe/blocking.ts';
 
 export function standardOutput(name: 'stdout' | 'stderr'): Writable {
   const inherited = name === 'stdout' ? 1 : 2;
   try {
     if (process.platform === 'linux' && fstatSync(inherited).isFIFO()) {
       const fd = openSync(`/proc/self/fd/${inherited}`, constants.O_WRONLY | constants.O_NONBLOCK);
-      if (name === 'stderr') restoreStandardError();
+      // Node opens `process.stderr` by itself, though we do not write to it.
+      if (name === 'stderr') makeBlocking(process.stderr);
       return new Socket({ fd, readable: false });
     }
   } catch {
     // The pipe belongs to another user, or has no reader any more.
   }
   return process[name];
-}
-
-/** Node opens `process.stderr` by itself, though we do not write to it. */
-function restoreStandardError(): void {
-  (process.stderr as { _handle?: { setBlocking?(isBlocking: boolean): void } })._handle?.setBlocking?.(true);
 }

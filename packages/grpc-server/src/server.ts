@@ -25,7 +25,6 @@ import type { RequestHead } from './http2/request-head.ts';
 import type { Stream, StreamConsumer } from './http2/stream.ts';
 import { InputBudget } from './input-budget.ts';
 import { defaultLimits, type Limits } from './limits.ts';
-import { readDirectly } from './node/direct-read.ts';
 import { nodeEnv } from './node/env.ts';
 import { afterHandshake } from './node/handshake-end.ts';
 import { identifyPeer, isTls, type PeerInfo } from './node/peer.ts';
@@ -47,6 +46,7 @@ import {
 import { SharedGauges } from './shared-gauges.ts';
 import { SlotList } from './slot-list.ts';
 import { type Counters, newCounters } from './stats.ts';
+import { readDirectly } from './unsafe/direct-read.ts';
 
 /** Interval between timeout checks. */
 const TICK_MS = 1_000;

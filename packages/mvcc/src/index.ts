@@ -1,6 +1,6 @@
 export * from './backend/backend.ts';
-export { mappedBytes } from './backend/lmdb/file-map.ts';
 export { hasStore } from './backend/lmdb/folder.ts';
+export { mappedBytes } from './backend/lmdb/unsafe/file-map.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
 export { commonPrefixLength, compareBytes, freeBuffer, regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';

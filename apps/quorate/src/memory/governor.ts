@@ -5,8 +5,8 @@
  * garbage is made, so that collecting takes a small, constant share of CPU time. While the headroom is small,
  * freed memory goes back to the system every tick. Once the member is idle, caches and garbage go too.
  *
- * The young generation stays small unless collecting it takes too long, as with many or large requests.
- * It is also collected when new buffers take half of the headroom, which is far cheaper than using that up.
+ * The young generation is collected when new buffers take half of the headroom, which is far cheaper than
+ * using that up.
  */
 import type { Allocator } from './allocator.ts';
 
@@ -22,12 +22,6 @@ const COPIES_PER_PUT = 2;
 /** Large responses are relayed to connection threads in buffers that are freed and allocated in turn. */
 const RETAINED_BYTES = { calm: 1 * MIB, relaying: 4 * MIB, churning: 32 * MIB };
 
-/** Both semi-spaces together. */
-const MIN_YOUNG_BYTES = 8 * MIB;
-/** The share of a tick in scavenges above which the young generation may double, which saves half of it. */
-const MAX_SCAVENGE_SHARE = 0.05;
-/** That must last for this many ticks in a row. A short burst is not worth the memory. */
-const COSTLY_TICKS = 4;
 /**
  * New buffers between two scavenges. With too few, those in flight survive into the old generation. Large
  * puts ran 3 % slower at 32 MiB, so they get V8's own limit unless memory is short.
@@ -48,10 +42,6 @@ export interface Heap {
   footprintBytes(): number;
   /** Sets the headroom, in percent of the live heap. It takes effect at the next full collection. */
   setGrowth(percent: number): void;
-  /** Size of the young generation. */
-  youngBytes(): number;
-  /** Whether V8 may double it. */
-  setYoungGrowth(isAllowed: boolean): void;
   /** Sets how many bytes of new buffers start a scavenge, in every thread. */
   setYoungBuffers(bytes: number): void;
   /** Starts incremental collections that also shrink those heaps. */
@@ -76,11 +66,7 @@ export class MemoryGovernor {
   #churnsUntilMs = 0;
   #putBytes: number;
   #putGarbageBytesPerMs = 0;
-  #youngLimitBytes = MIN_YOUNG_BYTES;
   #youngBufferBytes = 0;
-  #costlyTicks = 0;
-  /** The duration of each scavenge since the last tick. */
-  #scavengesMs: number[] = [];
   #tickedMs = 0;
   #mayHaveFreed = false;
   #idleTicks = 0;
@@ -122,13 +108,6 @@ export class MemoryGovernor {
     this.#options.allocator?.retain(RETAINED_BYTES.churning);
   }
 
-  /** Reports a collection of the young generation. */
-  scavenged(tookMs: number): void {
-    const { heap } = this.#options;
-    this.#scavengesMs.push(tookMs);
-    heap.setYoungGrowth(2 * heap.youngBytes() <= this.#youngLimitBytes);
-  }
-
   /**
    * @param mainUtilization the share of the time since the last tick in which the event loop worked
    * @param threadUtilization the same of the busiest connection thread
@@ -136,7 +115,7 @@ export class MemoryGovernor {
   tick(nowMs: number, mainUtilization: number, threadUtilization = 0): void {
     const utilization = Math.max(mainUtilization, threadUtilization);
     this.#notePuts(nowMs);
-    this.#planYoung(nowMs);
+    this.#tickedMs = nowMs;
     this.#planYoungBuffers();
     if (this.#mayHaveFreed) this.#noteFootprint();
     this.#idleTicks = utilization < IDLE_BELOW ? this.#idleTicks + 1 : 0;
@@ -161,20 +140,6 @@ export class MemoryGovernor {
     this.#putBytes = putBytes;
     this.#putGarbageBytesPerMs = bytesPerMs >= CHURN_BYTES_PER_MS ? bytesPerMs : 0;
     if (this.#putGarbageBytesPerMs > 0) this.#churn(nowMs);
-  }
-
-  #planYoung(nowMs: number): void {
-    const { heap, maxHeadroomBytes } = this.#options;
-    // Not their sum: on a busy machine, a few of them include a wait for a core.
-    const count = this.#scavengesMs.length;
-    const medianMs = this.#scavengesMs.sort((a, b) => a - b)[count >> 1] ?? 0;
-    const isCostly = count * medianMs > MAX_SCAVENGE_SHARE * (nowMs - this.#tickedMs);
-    this.#costlyTicks = isCostly ? this.#costlyTicks + 1 : 0;
-    // A lower limit does not shrink it. V8 does that once little is allocated.
-    const wanted = this.#costlyTicks >= COSTLY_TICKS ? Math.min(2 * heap.youngBytes(), maxHeadroomBytes) : 0;
-    this.#youngLimitBytes = Math.max(MIN_YOUNG_BYTES, wanted);
-    this.#scavengesMs = [];
-    this.#tickedMs = nowMs;
   }
 
   #planYoungBuffers(): void {

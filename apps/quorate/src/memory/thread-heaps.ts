@@ -5,13 +5,8 @@
  * The threads share a table, and look at it once a second. A `BroadcastChannel` would cost each 2.5 MiB.
  */
 import { getEnvironmentData, parentPort, setEnvironmentData } from 'node:worker_threads';
-import {
-  compactHeap,
-  heapFootprintBytes,
-  limitYoungBuffers,
-  tickWithUtilization,
-  useSmallSlabs,
-} from './own-heap.ts';
+import { compactHeap } from '../unsafe/v8-flags.ts';
+import { heapFootprintBytes, limitYoungBuffers, tickWithUtilization, useSmallSlabs } from './own-heap.ts';
 
 const TABLE_KEY = 'quorate:heaps';
 /** More than `--transport-threads` allows. */

@@ -33,11 +33,11 @@ import type {
   StreamListener,
   UnaryListener,
 } from '../transport.ts';
-import { batchWriter } from './batch-writer.ts';
+import { batchWriter } from '../unsafe/batch-writer.ts';
+import { DialGuard, GUARDED_SCHEME } from '../unsafe/dials.ts';
+import { HandshakeGuard } from '../unsafe/handshakes.ts';
 import { cancelCall } from './cancel-call.ts';
-import { DialGuard, GUARDED_SCHEME } from './dials.ts';
 import { fromFailedCall, isOutOfStreams } from './errors.ts';
-import { HandshakeGuard } from './handshakes.ts';
 
 /**
  * What a server may send in one round trip. grpc-js never widens its default of 64 KiB, which is 2 MB/s at

@@ -1,7 +1,7 @@
 /** A `net` or `tls` socket as a connection sees it. Node's stream quirks stay here. */
 import { Socket } from 'node:net';
 import type { Wire } from '../http2/wire.ts';
-import { descriptorOf, writeDirectly } from './direct-write.ts';
+import { descriptorOf, writeDirectly } from '../unsafe/direct-write.ts';
 
 export class SocketWire implements Wire {
   readonly #socket: Socket;

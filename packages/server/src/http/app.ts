@@ -13,6 +13,7 @@ import { type Env, yieldToEventLoop } from '../env.ts';
 import type { ServedMember } from '../member/views.ts';
 import { Access, type AccessRules } from '../runtime/browser-access.ts';
 import type { MetricsSource } from '../runtime/metrics-source.ts';
+import { answerAfterHalfClose } from '../unsafe/http-server.ts';
 import { normalizeUrl } from './clean-path.ts';
 import { onClientError } from './client-error.ts';
 import type { FeatureRoutes } from './feature.ts';
@@ -137,8 +138,7 @@ function createFastify({ env, limits }: ServedMember): FastifyInstance {
       shouldUpgradeCallback: claimUpgrade,
     },
   });
-  // Otherwise Node ends every socket at a half-close. With this, it does so after the last response.
-  Object.assign(app.server, { httpAllowHalfOpen: true });
+  answerAfterHalfClose(app.server);
   // etcd closes no idle connection, and a client cannot safely repeat a POST that meets a closed one.
   app.server.keepAliveTimeout = 0;
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.

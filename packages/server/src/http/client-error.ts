@@ -1,6 +1,6 @@
 /** Answers unparsable HTTP in plain text, as Go's servers do, and closes the connection. */
 import type { Socket } from 'node:net';
-import { currentResponse } from './pipelining.ts';
+import { currentResponse } from '../unsafe/http-server.ts';
 
 const REFUSALS: Readonly<Record<string, string>> = {
   HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',

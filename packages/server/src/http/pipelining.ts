@@ -8,6 +8,7 @@
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Env, Timer } from '../env.ts';
+import { pauseReading } from '../unsafe/http-server.ts';
 
 const MAX_PIPELINED_REQUESTS = 2_048;
 /** Added to a request's timeout, so that only watches, locks and the like take as long. */
@@ -21,11 +22,6 @@ const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
 const PIPELINE = Symbol('pipeline');
 type PipelinedSocket = Socket & { [PIPELINE]?: Pipeline };
 
-/** The response that is being written to `socket`, if any. Node has no public way to ask. */
-export function currentResponse(socket: Socket): ServerResponse | null {
-  return (socket as Socket & { _httpMessage?: ServerResponse | null })._httpMessage ?? null;
-}
-
 /**
  * Calls `serve` when the earlier requests of the connection have been answered, or never if it ends first.
  * Node would run them side by side, so that a read could miss the write before it (RFC 9112, 9.3.2).
@@ -35,14 +31,12 @@ export function serveInTurn(response: ServerResponse, env: Env, serve: () => voi
     serve();
     return;
   }
-  // Node stops reading at the next request while this much output waits. It has no public way to ask for it.
   const { socket } = response.req;
-  const counted = response as ServerResponse & { _onPendingData?(bytes: number): void };
-  counted._onPendingData?.(socket.writableHighWaterMark);
+  const resumeReading = pauseReading(response);
   response.once('socket', () =>
     env.afterPoll(() => {
       if (!socket.writable) return;
-      counted._onPendingData?.(-socket.writableHighWaterMark);
+      resumeReading();
       serve();
     }),
   );

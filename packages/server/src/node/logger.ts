@@ -139,7 +139,7 @@ function sanitize(value: unknown, depth: number): unknown {
   if (ArrayBuffer.isView(value)) return `[${value.byteLength} bytes]`;
   if (value instanceof Error) return withCauses(value);
   if (Array.isArray(value)) return value.map((item) => sanitize(item, depth + 1));
-  // An instance may lead to anything, and the executable's have no private fields (decision 0017).
+  // The fields of an instance may lead to anything, secrets included.
   const type = Object.getPrototypeOf(value)?.constructor ?? Object;
   return type === Object ? sanitizeFields(value, depth) : `[${type.name}]`;
 }

@@ -1,21 +1,17 @@
 /** One connection thread, as the main thread sees it. Its program is `connection-worker.ts`. */
 
-import { Socket, type SocketConstructorOpts } from 'node:net';
-import type { Transferable, Worker } from 'node:worker_threads';
+import type { Socket } from 'node:net';
+import type { Worker } from 'node:worker_threads';
 import { Channel, Dispatcher, type DispatcherOptions, InputBudget } from '@quorate/grpc-server/relay';
 import type { CachedMember } from '../member/views.ts';
 import type { Security } from '../tls/listen.ts';
+import { moveSocket } from '../unsafe/move-socket.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
 import { isStalled, type Pulse, type PulseWords } from './pulse.ts';
 import { ThreadLoad } from './thread-load.ts';
 
 /** How long a thread that does not respond may delay a scrape or a shutdown. So may a slow HTTP client. */
 const PATIENCE_MS = 2_000;
-
-interface SocketInternals {
-  /** `fd` is negative once it is closed. */
-  readonly _handle: { readonly fd: number };
-}
 
 export class ConnectionThread {
   /** Resolves with null once the thread serves, or with the reason why it never will. */
@@ -120,29 +116,13 @@ export class ConnectionThread {
     const buffered = socket.readableLength > 0 ? socket.read(socket.readableLength) : [];
     // A copy, since a message takes along all of the memory that its view is of.
     const input = new Uint8Array(buffered);
-    const left = this.#transfer(socket, input, security);
+    const left = moveSocket(socket, (list) =>
+      this.#channel.post({ kind: 'connection', socket, input, security }, list),
+    );
     if (left === null) return;
     Atomics.sub(this.#connections, 0, 1);
     left.unshift(input);
     decline(left);
-  }
-
-  /** @returns null, or the connection if it is still in this thread */
-  #transfer(socket: Socket, input: Uint8Array, security: Security): Socket | null {
-    const { _handle: handle } = socket as Socket & SocketInternals;
-    // Node refuses to move a socket that it has read from, lest that input be lost. Here it travels along.
-    Object.defineProperty(socket, 'bytesRead', { value: 0, configurable: true });
-    try {
-      this.#channel.post({ kind: 'connection', socket, input, security }, [
-        socket as unknown as Transferable,
-      ]);
-    } catch {
-      // A later Node may check otherwise, which must not end the member.
-      Reflect.deleteProperty(socket, 'bytesRead');
-      return socket;
-    }
-    // The transfer needs a second file descriptor. Without one, `socket` is spent and its handle open.
-    return handle.fd < 0 ? null : new Socket({ handle } as unknown as SocketConstructorOpts);
   }
 
   post(message: ToThread): void {

@@ -19,11 +19,11 @@ import type { Env } from '../env.ts';
 import { Listeners } from '../runtime/listeners.ts';
 import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
 import { ThrottledLog } from '../runtime/throttled-log.ts';
+import { StuckWrites } from '../unsafe/stuck-writes.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
 import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';
 import { handshake, verifyClient } from './handshake.ts';
 import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.ts';
-import { StuckWrites } from './stuck-writes.ts';
 
 const LOG_INTERVAL_MS = 60_000;
 /** The first byte of a TLS handshake record. No HTTP request starts with it. */

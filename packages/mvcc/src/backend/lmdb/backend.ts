@@ -23,7 +23,6 @@ import {
 import { checkLmdbFile } from './check-file.ts';
 import { copyFile } from './copy.ts';
 import { commitError, fileError } from './errors.ts';
-import { FileMap } from './file-map.ts';
 import {
   discardFiles,
   fileName,
@@ -42,6 +41,7 @@ import { PageLoader } from './page-loader.ts';
 import { LmdbReader } from './reader.ts';
 import { createStaging } from './staging.ts';
 import { discardUncommittedPages, type Scan } from './uncommitted-pages.ts';
+import { FileMap } from './unsafe/file-map.ts';
 import { lmdbWriter } from './writer.ts';
 
 export interface LmdbOptions extends FileOptions {

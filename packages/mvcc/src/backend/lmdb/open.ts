@@ -10,10 +10,10 @@ import { explainShortWrite, openError } from './errors.ts';
 import { discardFiles, pathExists, syncPath } from './folder.ts';
 import { type FreeListOptions, shortFreeList } from './free-list.ts';
 import { reserveLockFile } from './lock-file.ts';
-import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
 import { PAGE_BYTES } from './pages.ts';
 import { unregister } from './registry.ts';
 import { checkShared } from './sharing.ts';
+import { KEY_IN_PLACE, VALUE_IN_PLACE } from './unsafe/log-scan.ts';
 
 /** Scans return views into the buffers that lmdb-js reuses: copying would cost more than the scan. */
 const KEY_VIEWS = {

@@ -16,11 +16,11 @@ import {
   scanOf,
 } from './access.ts';
 import { isDamage } from './errors.ts';
-import type { FileMap } from './file-map.ts';
-import { scanLog } from './log-scan.ts';
-import { LogTree } from './log-tree.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
+import type { FileMap } from './unsafe/file-map.ts';
+import { scanLog } from './unsafe/log-scan.ts';
+import { LogTree } from './unsafe/log-tree.ts';
 import { checkValueBuffer, expireValueBufferCheck } from './value-buffer.ts';
 
 /** How long gets share a read transaction. Kept short, since it stops the writer from reusing freed pages. */

@@ -2,11 +2,11 @@ import { BackendError, type BackendTransaction, type BackendWriter } from '../ba
 import { appendTo, getFrom, scanOf } from './access.ts';
 import { Committer } from './commit.ts';
 import { backendError, commitError } from './errors.ts';
-import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
 import { repack } from './repack.ts';
 import { noteFailedWrite } from './uncommitted-pages.ts';
+import { scanLog } from './unsafe/log-scan.ts';
 
 export function lmdbWriter(
   file: LmdbFile,

@@ -1,12 +1,17 @@
-/** Renders `/metrics`. prom-client only formats the text: values are read from the sources at scrape time. */
+/**
+ * Renders `/metrics` from a registry of prom-client.
+ *
+ * Components count in plain numbers, which costs a request next to nothing and needs no library before the
+ * first scrape. Each scrape copies those numbers into prom-client's counters, gauges and histograms.
+ */
 
 import { type Steps, type TurnClock, WorkQueue } from '@quorate/runtime';
-import { prometheusContentType } from 'prom-client';
+import { Counter, Gauge, Registry } from 'prom-client';
 import { yieldToEventLoop } from '../../env.ts';
 import type { HistogramSnapshot } from '../../runtime/histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
+import { CountedHistogram } from '../../unsafe/counted-histogram.ts';
 import { METRICS } from './catalogue.ts';
-import { MetricFamily } from './family.ts';
 import { gzipInSteps } from './gzip.ts';
 
 const NO_LABELS: Labels = {};
@@ -18,11 +23,13 @@ interface Rendering {
 }
 
 export class MetricsRegistry implements MetricsSink {
-  readonly contentType: string = prometheusContentType;
+  readonly #registry = new Registry();
+  readonly contentType: string = this.#registry.contentType;
   readonly #sources: readonly MetricsSource[];
   readonly #env: TurnClock;
   readonly #scheduler: WorkQueue;
-  readonly #families = new Map(METRICS.map((info) => [info.name, new MetricFamily(info)]));
+  readonly #values = new Map<string, Counter | Gauge>();
+  readonly #histograms = new Map<string, CountedHistogram>();
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
   /** The rendering that began last. */
@@ -36,6 +43,11 @@ export class MetricsRegistry implements MetricsSink {
     this.#sources = sources;
     this.#env = env;
     this.#scheduler = new WorkQueue(env, 'text');
+    for (const { name, type, help, labels } of METRICS) {
+      const config = { name, help, labelNames: labels, registers: [this.#registry] };
+      if (type === 'histogram') this.#histograms.set(name, new CountedHistogram(config));
+      else this.#values.set(name, type === 'counter' ? new Counter(config) : new Gauge(config));
+    }
   }
 
   /** The text in UTF-8. Scrapes that share a rendering share its bytes. */
@@ -68,16 +80,24 @@ export class MetricsRegistry implements MetricsSink {
   async #render(needsGzip: boolean): Promise<Rendering> {
     await Promise.all(this.#sources.map((source) => source.prepare?.()));
     await this.#scheduler.complete(this.#collect());
-    const texts: Uint8Array[] = [];
-    for (const family of this.#families.values()) texts.push(family.text ?? (await family.format()));
-    // No empty line follows the last family.
-    const text = Buffer.concat(texts).subarray(0, -1);
+    // The registry's own `metrics()` would format all of them without letting a request in between.
+    const texts = await Promise.all(
+      METRICS.map(({ name }) =>
+        this.#scheduler.admitAsync(() => this.#registry.getSingleMetricAsString(name)),
+      ),
+    );
+    const text = Buffer.from(`${texts.join('\n\n')}\n`);
     return { text, gzip: needsGzip ? await this.#scheduler.complete(gzipInSteps(text)) : null };
   }
 
   /** The values of one source are of the same moment. */
   *#collect(): Steps<void> {
-    for (const family of this.#families.values()) family.beginScrape();
+    for (const histogram of this.#histograms.values()) histogram.clear();
+    for (const metric of this.#values.values()) {
+      metric.reset();
+      // A reset leaves a zero in a metric without labels, which would look like a measurement.
+      metric.remove({});
+    }
     this.value('promhttp_metric_handler_requests_in_flight', this.#inFlight);
     for (const [code, count] of Object.entries(this.#served)) {
       this.value('promhttp_metric_handler_requests_total', count, { code });
@@ -86,22 +106,28 @@ export class MetricsRegistry implements MetricsSink {
       source.collect(this);
       yield;
     }
-    for (const family of this.#families.values()) family.endScrape();
-    // Otherwise formatting would follow in the same slice.
-    yield;
   }
 
   value(name: string, value: number, labels = NO_LABELS): void {
-    this.#family(name).addValue(value, labels);
+    named(this.#values, name).inc(sorted(labels), value);
   }
 
   histogram(name: string, histogram: HistogramSnapshot, labels = NO_LABELS): void {
-    this.#family(name).addHistogram(histogram, labels);
+    named(this.#histograms, name).add(sorted(labels), histogram);
   }
+}
 
-  #family(name: string): MetricFamily {
-    const family = this.#families.get(name);
-    if (family === undefined) throw new Error('a source names a metric that is not in the catalogue');
-    return family;
-  }
+function named<Metric>(metrics: ReadonlyMap<string, Metric>, name: string): Metric {
+  const metric = metrics.get(name);
+  if (metric === undefined) throw new Error(`the metric ${name} is not in the catalogue with this type`);
+  return metric;
+}
+
+const sortedLabels = new WeakMap<Labels, Labels>();
+
+/** Puts labels in the order of Go's client, for scripts that search the text. */
+function sorted(labels: Labels): Labels {
+  return sortedLabels.getOrInsertComputed(labels, () =>
+    Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1))),
+  );
 }

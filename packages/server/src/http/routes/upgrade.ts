@@ -2,10 +2,10 @@
 import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Access } from '../../runtime/browser-access.ts';
+import { currentResponse } from '../../unsafe/http-server.ts';
 import { normalizeUrl } from '../clean-path.ts';
 import { GATEWAY_ROUTES } from '../gateway/routes.ts';
 import type { WebSocketStreams } from '../gateway/web-socket.ts';
-import { currentResponse } from '../pipelining.ts';
 import type { Refusal } from './access.ts';
 
 /** @param streams null if the server has no gateway */

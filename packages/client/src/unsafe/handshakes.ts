@@ -3,6 +3,12 @@
  *
  * grpc-js waits for them without limit, even after its channel is closed. The endpoint would never be dialled
  * again, and the socket would keep the process alive.
+ *
+ * Gain: This is needed for correctness. A client would otherwise never recover from a frozen server.
+ *
+ * Fallback: There is none, so the version of grpc-js is pinned.
+ *
+ * Test: `test/connections.test.ts` fails if a handshake outlives its client.
  */
 import type { Socket } from 'node:net';
 import { ChannelCredentials, type experimental } from '@grpc/grpc-js';

@@ -1,10 +1,16 @@
 /**
  * Writes to a plain socket's descriptor. Node's writable stream makes the same system call, but adds a queue
  * entry for each chunk, a request object and a `nextTick`.
+ *
+ * Gain: See `direct-read.ts`.
+ *
+ * Fallback: A socket whose descriptor is unknown is written through its stream.
+ *
+ * Test: `direct-write.test.ts` fails if Node no longer shows the descriptor.
  */
 import { writevSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { isTls } from './peer.ts';
+import { isTls } from '../node/peer.ts';
 
 /** @returns -1 for TLS, and if it is not known, as on Windows. Valid until the socket is destroyed. */
 export function descriptorOf(socket: Socket): number {

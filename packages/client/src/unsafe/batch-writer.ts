@@ -3,8 +3,13 @@
  *
  * grpc-js sends one message of a stream in each turn of the event loop. A busy program has few turns, so a
  * few hundred leases would expire behind each other's renewals. It has no option for this, so a filter
- * appends the waiting messages to the one that it has just framed. If a later version keeps its filters
- * elsewhere, the messages go one by one.
+ * appends the waiting messages to the one that it has just framed.
+ *
+ * Gain: This is needed for correctness, since the leases of a live program must not expire.
+ *
+ * Fallback: If a later version keeps its filters elsewhere, the messages go one by one.
+ *
+ * Test: `batch-writer.test.ts` fails if they do.
  */
 import { type ClientDuplexStream, experimental } from '@grpc/grpc-js';
 

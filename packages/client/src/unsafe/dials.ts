@@ -4,6 +4,14 @@
  * grpc-js waits for the kernel to give up, about two minutes, even after its channel is closed. Meanwhile the
  * name is not resolved again, and the process cannot exit. It hides the socket, but passes each resolved
  * address to `net.connect` as it is. So a resolver of ours adds a `signal` to the addresses.
+ *
+ * Gain: This is needed for correctness. A program would otherwise hang for minutes after it has closed its
+ * client.
+ *
+ * Fallback: If grpc-js drops the signal, an attempt lasts until the kernel gives up. The version of grpc-js
+ * is pinned.
+ *
+ * Test: `test/connections.test.ts` fails if an attempt outlives its client.
  */
 import { type ChannelOptions, experimental } from '@grpc/grpc-js';
 

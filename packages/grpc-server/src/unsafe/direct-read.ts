@@ -3,11 +3,17 @@
  *
  * Node's readable stream allocates memory outside the heap for every read, and adds an event and a
  * `nextTick`. Its `onread` option avoids all that, but only a socket's creator can give it, and `net.Server`
- * does not. So this sets the same fields afterwards. Where they are missing, ordinary events deliver the
- * chunks. A TLS socket puts what it has decrypted into the buffer.
+ * does not. So this sets the same fields afterwards. A TLS socket puts what it has decrypted into the buffer.
+ *
+ * Gain: Without this and `direct-write.ts`, a range of 100 keys takes 12 % more CPU time, a get 5 %, and the
+ * get of a lone client 15 %.
+ *
+ * Fallback: Where the fields are missing, ordinary events deliver the chunks.
+ *
+ * Test: `direct-read.test.ts` fails if the chunks come by events.
  */
 import type { Socket } from 'node:net';
-import type { ReadPacer } from './read-pacer.ts';
+import type { ReadPacer } from '../node/read-pacer.ts';
 
 /** libuv reads up to 32 times in a row while the buffer comes back full, so a larger one lengthens stalls. */
 const READ_BYTES = 64 * 1024;

@@ -5,11 +5,9 @@
  * LMDB leaves a snapshot's pages alone only while a read transaction holds it. That is the owner's duty.
  */
 
-import { REVISION_KEY_BYTES } from '../../format/revision.ts';
-import type { MappedLog, RecordVisitor, StoredFrame } from '../backend.ts';
-import { ReusableFrame } from '../reusable-frame.ts';
-import { type FileMap, offsetOf } from './file-map.ts';
-import { LogPage } from './log-page.ts';
+import { REVISION_KEY_BYTES } from '../../../format/revision.ts';
+import type { MappedLog, RecordVisitor, StoredFrame } from '../../backend.ts';
+import { ReusableFrame } from '../../reusable-frame.ts';
 import {
   EXTENT_BYTES,
   HEADER_BYTES,
@@ -19,7 +17,9 @@ import {
   PAGE_BYTES,
   readPageNumber,
   TABLE_ROOT_AT,
-} from './pages.ts';
+} from '../pages.ts';
+import { type FileMap, offsetOf } from './file-map.ts';
+import { LogPage } from './log-page.ts';
 
 /** LMDB's own limit. It ends a cycle of damaged pages. */
 const MAX_DEPTH = 32;

@@ -1,4 +1,13 @@
-/** Closes connections that are stuck on messages which TLS sends by itself. Node does not report those. */
+/**
+ * Closes connections that are stuck on messages which TLS sends by itself. Node does not report those.
+ *
+ * Gain: This is needed for correctness. A client could otherwise make a member keep descriptors or fill its
+ * memory.
+ *
+ * Fallback: There is none. If the handle changes, such connections stay open.
+ *
+ * Test: `node-internals.test.ts` fails if the handle no longer has these members.
+ */
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import type { Env, Timer } from '../env.ts';

@@ -5,12 +5,11 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { EMPTY, latin1 } from '../../bytes.ts';
-import { readMain, readSub, revisionKey } from '../../format/revision.ts';
-import { LOG } from '../../format/tables.ts';
-import type { BackendReader, RecordFrame } from '../backend.ts';
-import { type LmdbOptions, lmdbBackend } from './backend.ts';
-import { mappedBytes } from './file-map.ts';
+import { EMPTY, latin1 } from '../../../bytes.ts';
+import { readMain, readSub, revisionKey } from '../../../format/revision.ts';
+import { LOG } from '../../../format/tables.ts';
+import type { BackendReader, RecordFrame } from '../../backend.ts';
+import { type LmdbOptions, lmdbBackend } from '../backend.ts';
 import {
   BRANCH,
   keyEnd,
@@ -20,7 +19,8 @@ import {
   PAGE_BYTES,
   PAGE_FLAGS_AT,
   pageFlags,
-} from './pages.ts';
+} from '../pages.ts';
+import { mappedBytes } from './file-map.ts';
 
 const MIB = 1 << 20;
 

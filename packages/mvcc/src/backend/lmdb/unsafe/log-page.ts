@@ -1,8 +1,7 @@
 /** A page of the B+tree of `log` in the file's map (`pages.ts`). Its keys are revisions. */
-import { EMPTY } from '../../bytes.ts';
-import { joinWords, REVISION_KEY_BYTES } from '../../format/revision.ts';
-import { prefetchBytes } from '../../prefetch.ts';
-import { type MapWindow, offsetOf } from './file-map.ts';
+import { EMPTY } from '../../../bytes.ts';
+import { joinWords, REVISION_KEY_BYTES } from '../../../format/revision.ts';
+import { prefetchBytes } from '../../../prefetch.ts';
 import {
   BRANCH,
   EXTENT_BYTES,
@@ -17,7 +16,8 @@ import {
   PAGE_BYTES,
   PAGE_FLAGS_AT,
   readPageNumber,
-} from './pages.ts';
+} from '../pages.ts';
+import { type MapWindow, offsetOf } from './file-map.ts';
 
 /** A guess is mostly right or off by one, so this many neighbours are tried before bisecting. */
 const NEAR_PROBES = 2;

@@ -1,11 +1,11 @@
 /** Allocation-free scans of `log`. Startup reads millions of rows, and a view per row would dominate. */
 import type { Database } from 'lmdb';
-import { type ByteRange, EMPTY, isEmptyRange } from '../../bytes.ts';
-import { REVISION_KEY_BYTES } from '../../format/revision.ts';
-import { LOG } from '../../format/tables.ts';
-import type { LogVisitor } from '../backend.ts';
-import { bounds, type ReadTransaction, writeBytes } from './access.ts';
-import type { PageLoader } from './page-loader.ts';
+import { type ByteRange, EMPTY, isEmptyRange } from '../../../bytes.ts';
+import { REVISION_KEY_BYTES } from '../../../format/revision.ts';
+import { LOG } from '../../../format/tables.ts';
+import type { LogVisitor } from '../../backend.ts';
+import { bounds, type ReadTransaction, writeBytes } from '../access.ts';
+import type { PageLoader } from '../page-loader.ts';
 
 /** The current row. Scans never overlap, so they can share this state. */
 let keys: Uint8Array = EMPTY;
