@@ -16,6 +16,8 @@ test('messages that wait together leave in one write, and arrive in order', asyn
     ServerCredentials.createInsecure(),
   );
   const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
+  // A call gets its filters only once the name is resolved.
+  await promisify(client.waitForReady).call(client, Number.POSITIVE_INFINITY);
   const call = client.makeBidiStreamRequest('/test/Stream', asIs, asIs).on('error', () => {});
   onTestFinished(() => {
     client.close();
