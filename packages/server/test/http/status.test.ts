@@ -286,6 +286,7 @@ describe('metrics', () => {
         !(labels.includes('To') || labels.includes('From') || labels.includes('Remote')) &&
         !name.startsWith('quorate_tls_') &&
         !name.startsWith('quorate_backup_') &&
+        !name.startsWith('quorate_registry_') &&
         !name.startsWith('quorate_transport_') &&
         !later.includes(name),
     );
