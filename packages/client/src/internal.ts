@@ -1,7 +1,7 @@
 /** What a member needs to run the recipes in-process. It loads no gRPC library and is not a stable API. */
 export { jsonField, toText } from './bytes.ts';
 export { ClientError, fromStatus, localError } from './errors.ts';
-export { excerptOf, textPattern } from './inspect/text-match.ts';
+export { matcherOf } from './inspect/text-match.ts';
 export { Kv } from './kv.ts';
 export { between, type KeyRange, type KeySelector, keyAfter, prefix, toRange } from './range.ts';
 export { type ListingRead, type ListingReader, listedRange, readListing } from './recipes/listing.ts';

@@ -262,3 +262,22 @@ describe.each(servers)('against %s', (name, start) => {
     });
   });
 });
+
+test('top sees the gets that connection threads would answer by themselves', async () => {
+  const server = await startQuorate({ flags: ['--transport-threads=1'] });
+  try {
+    await using client = connect(server.endpoint);
+    await client.kv.put('hot', 'v');
+    const get = () => client.kv.get('hot', { serializable: true });
+    await eventually(async () => {
+      await get();
+      expect(await (await fetch(`http://${server.endpoint}/metrics`)).text()).toMatch(/cached_gets_total [1-9]/);
+    });
+    await eventually(async () => {
+      const { keys } = await during(client.inspect.top({ durationMs: 500 }), get);
+      expect(keys[0]?.calls).toBeGreaterThan(2);
+    });
+  } finally {
+    await server.stop();
+  }
+});

@@ -298,7 +298,7 @@ const facts = {
   TEXT_TOO_LONG: fact(
     'TextTooLong',
     'INVALID_ARGUMENT',
-    'the text to search for is longer than 1024 characters, or the separator longer than 16 bytes',
+    'the text to search for is longer than 250 characters, or the separator longer than 16 bytes',
   ),
   TIME_UNKNOWN: fact(
     'TimeUnknown',

@@ -9,7 +9,7 @@ import { type KeyRange, keyAfter } from '../range.ts';
 import { KeyValue } from '../response.ts';
 import { rangePages } from './range-pages.ts';
 import { callOptionsOf, ifSupported, QUORATE } from './service.ts';
-import { excerptOf, textPattern } from './text-match.ts';
+import { matcherOf } from './text-match.ts';
 
 export interface SearchMatch {
   /** It has no value. */
@@ -75,14 +75,14 @@ export async function search(
       scanned: toCount(found.scanned),
       remaining: toCount(found.remaining),
     });
-  const pattern = textPattern(text, matchCase);
+  const excerptOf = matcherOf(text, matchCase);
   const matches: SearchMatch[] = [];
   let [pages, scanned, remaining, last] = [0, 0, 0, key];
   for await (const { kvs, count } of rangePages(client, keys, call)) {
     remaining = toCount(count);
     for (const kv of kvs) {
       if (matches.length >= limit) break;
-      const excerpt = excerptOf(kv, pattern);
+      const excerpt = excerptOf(kv);
       if (excerpt !== null) matches.push({ kv: new KeyValue({ ...kv, value: EMPTY_BYTES }), excerpt });
       [scanned, remaining, last] = [scanned + 1, remaining - 1, kv.key];
     }

@@ -129,7 +129,7 @@ test('a search is bounded, goes on where it ended, and takes its text literally'
   expect(await found({ limit: 1 })).toEqual([['ann/29::ends ÄB.('], 'ann/29\0']);
   expect(await found({ matchCase: true })).toEqual([['ann/äb.(::'], '']);
   expect(await found({ keysOnly: true })).toEqual([['ann/äb.(::'], '']);
-  await expect(found({ text: 'x'.repeat(1_025) })).rejects.toThrow('longer than 1024');
+  await expect(found({ text: 'x'.repeat(251) })).rejects.toThrow('longer than 250');
   expect(cluster.entry.memory.inspections.heldBytes).toBe(0);
 });
 

@@ -1,6 +1,6 @@
 /** Looks for a text in the next keys of a range. It lists them first, and reads one value at a time. */
 
-import { excerptOf, keyAfter, textPattern } from '@quorate/client/internal';
+import { keyAfter, matcherOf } from '@quorate/client/internal';
 import type { UnaryCall } from '@quorate/grpc-server';
 import { type Callback, type RangeResult, ReadTooLargeError } from '@quorate/mvcc';
 import type { ErrorCode, Init, SearchMatch, SearchRequest, SearchResponse } from '@quorate/proto';
@@ -16,7 +16,8 @@ export const SEARCH_BYTES: number = 2 << 20;
 const MAX_KEYS = 4_096;
 /** A call ends once it has read so many bytes of values. */
 const MAX_SCANNED_BYTES = 16 << 20;
-const MAX_TEXT_LENGTH = 1_024;
+/** Up to this length, V8 finds a text in linear time. */
+const MAX_TEXT_LENGTH = 250;
 const NO_VALUE = new Uint8Array(0);
 
 type Done = Callback<Init<SearchResponse>>;
@@ -36,7 +37,7 @@ export function searcher(
     request: SearchRequest,
     { records, count, revision }: RangeResult,
   ): Steps<Init<SearchResponse>> {
-    const pattern = textPattern(request.text, request.matchCase);
+    const excerptOf = matcherOf(request.text, request.matchCase);
     const limit = bounded(request.limit, 100);
     const { store } = member;
     const matches: Init<SearchMatch>[] = [];
@@ -49,7 +50,7 @@ export function searcher(
       // A search of the present goes on after a compaction. The key may be gone by then.
       const value = request.keysOnly ? NO_VALUE : (store.getAt(key, readAt)?.value ?? NO_VALUE);
       bytes += value.length;
-      const excerpt = excerptOf({ key, value }, pattern);
+      const excerpt = excerptOf({ key, value });
       if (excerpt !== null) matches.push({ kv: listed.encoded, excerpt });
       yield;
     }
