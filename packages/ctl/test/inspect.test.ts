@@ -271,7 +271,9 @@ test('top sees the gets that connection threads would answer by themselves', asy
     const get = () => client.kv.get('hot', { serializable: true });
     await eventually(async () => {
       await get();
-      expect(await (await fetch(`http://${server.endpoint}/metrics`)).text()).toMatch(/cached_gets_total [1-9]/);
+      expect(await (await fetch(`http://${server.endpoint}/metrics`)).text()).toMatch(
+        /cached_gets_total [1-9]/,
+      );
     });
     await eventually(async () => {
       const { keys } = await during(client.inspect.top({ durationMs: 500 }), get);

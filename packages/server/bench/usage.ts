@@ -18,7 +18,8 @@ const BATCH = 20_000;
 const FLAGS = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
 const stamps = new Stamps();
 
-const keyOf = (n: number): Buffer => Buffer.from(`/apps/tenant-${100 + Math.floor((100 * n) / KEYS)}/item-${1e7 + n}`);
+const keyOf = (n: number): Buffer =>
+  Buffer.from(`/apps/tenant-${100 + Math.floor((100 * n) / KEYS)}/item-${1e7 + n}`);
 const median = (values: number[]): number => values.sort((a, b) => a - b)[values.length >> 1]!;
 
 async function cpuUs(work: () => Promise<unknown>): Promise<number> {
@@ -56,9 +57,13 @@ for (const [name, stride] of Object.entries({ 'in order': 1, scattered: STRIDE }
   }
   const [plain, stamped] = putUs.map((values) => median(values).toFixed(2));
   const range = { key: Buffer.from('/apps/'), end: Buffer.from('/apps0') };
-  const begin = (): SpaceFold => new SpaceFold({ prefixLength: range.key.length, separator: SLASH, limit: 20 });
+  const begin = (): SpaceFold =>
+    new SpaceFold({ prefixLength: range.key.length, separator: SLASH, limit: 20 });
   const duMs: number[] = [];
-  while (duMs.length < 5) duMs.push((await cpuUs(() => promised((done) => store.foldHistory(range, begin, done)))) / 1_000);
-  console.log(`written ${name}: du ${Math.round(median(duMs))} ms; a put ${plain} us, with a stamp ${stamped} us`);
+  while (duMs.length < 5)
+    duMs.push((await cpuUs(() => promised((done) => store.foldHistory(range, begin, done)))) / 1_000);
+  console.log(
+    `written ${name}: du ${Math.round(median(duMs))} ms; a put ${plain} us, with a stamp ${stamped} us`,
+  );
   await store.close();
 }

@@ -1,10 +1,14 @@
-/** Looks for a text in one key and its value. A member does so for its clients, and a client does for etcd. */
+/**
+ * Looks for a text in one key and its value. A member does so for its clients, and a client does for etcd.
+ */
 import { toBytes, toText } from '../bytes.ts';
 
 /** An excerpt has about this many characters on each side of the match. */
 const CONTEXT_LENGTH = 40;
 
-/** Gives the value's text around its first match. That is empty if only the key matches, and null for none. */
+/**
+ * Gives the value's text around its first match. That is empty if only the key matches, and null for none.
+ */
 export type Matcher = (record: { readonly key: Uint8Array; readonly value: Uint8Array }) => string | null;
 
 /** It uses `indexOf`, because a regular expression can take the product of both lengths to fail. */
