@@ -135,11 +135,6 @@ export interface GrpcServer {
    */
   close(options?: { readonly graceMs?: number }): Promise<void>;
   stats(): ServerStats;
-  /**
-   * By how much the unread responses exceed `serverQueueBytes`, or 0. While they do, handlers that are
-   * already running should put off large ones.
-   */
-  excessResponseBytes(): number;
 }
 
 /** Counters since the start (`...Total`) and gauges. */

@@ -208,7 +208,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     for (const connection of this.#connections) connection.tick(nowMs);
     this.uploads.tick(nowMs);
     this.reassemblyPool.trim();
-    if (this.excessResponseBytes() > 0) this.#resetStalledStreams(nowMs);
+    if (this.counters.queuedResponseBytes > this.limits.serverQueueBytes) this.#resetStalledStreams(nowMs);
     // Abandoned calls outlive their connections, and the other servers have to learn of their end.
     const hasMoreToShare = this.#sharedGauges !== undefined && this.counters.abandonedCalls > 0;
     if (this.#connections.size > 0 || hasMoreToShare || this.reassemblyPool.keptBytes > 0)
@@ -348,11 +348,6 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.#ticking?.cancel();
     this.deadlines.close();
     this.probes.close();
-  }
-
-  excessResponseBytes(): number {
-    this.#sharedGauges?.sync();
-    return Math.max(0, this.counters.queuedResponseBytes - this.limits.serverQueueBytes);
   }
 
   stats(): ServerStats {

@@ -94,10 +94,6 @@ export interface StoreLimits {
   readonly rangeCacheBytes: number;
   /** Maximum keys per range cache entry. Where long reads meet no writes, it is eight times that. */
   readonly encodedRangeKeys: number;
-  /**
-   * Memory for the results of unfinished large ranges, besides the oldest. Those that would take more wait.
-   */
-  readonly concurrentReadBytes: number;
   /** How long a read may run before it yields. */
   readonly sliceMs: number;
   /** How long a read may go on after a compaction has passed it. Removal waits for it meanwhile. */
@@ -162,7 +158,6 @@ export const DEFAULT_LIMITS: StoreLimits = {
   recordCacheBytes: 1 << 20,
   rangeCacheBytes: 32 << 20,
   encodedRangeKeys: 64,
-  concurrentReadBytes: 256 << 20,
   sliceMs: 2,
   overtakenReadMs: 10_000,
   removeSliceRecords: 2_000,

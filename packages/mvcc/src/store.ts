@@ -110,14 +110,8 @@ export class MvccStore implements Store {
     this.#options = options;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     const { storage, monotonicMs, afterPoll, scheduler } = options;
-    const { sliceMs, concurrentReadBytes } = this.limits;
-    this.#slicer = new Slicer({
-      monotonicMs,
-      afterPoll,
-      scheduler,
-      sliceMs,
-      sharedBytes: concurrentReadBytes,
-    });
+    const { sliceMs } = this.limits;
+    this.#slicer = new Slicer({ monotonicMs, afterPoll, scheduler, sliceMs });
     this.#snapshots = new WorkQueue(options, 'snapshots');
     this.#scrubs = new WorkQueue(options, 'checks');
     this.#slot = new TransactionSlot({
@@ -291,8 +285,18 @@ export class MvccStore implements Store {
     this.#scan(options, () => new SelectionRead(this.#view, options), done, caller);
   }
 
-  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>, caller?: Cancellable): void {
-    this.#scan({ revision: this.revision }, () => new ChildrenRead(this.#view, parent), done, caller);
+  children(
+    parent: Uint8Array,
+    done: Callback<readonly KeyRecord[]>,
+    caller?: Cancellable,
+    onLarge?: PageOptions['onLarge'],
+  ): void {
+    this.#scan(
+      { revision: this.revision },
+      () => new ChildrenRead(this.#view, parent, onLarge),
+      done,
+      caller,
+    );
   }
 
   history(options: HistoryOptions, done: Callback<KeyHistory>, caller?: Cancellable): void {
@@ -315,7 +319,7 @@ export class MvccStore implements Store {
 
   /** A read that has held up a compaction for too long starts again, if its revision allows. */
   #scan<T>(
-    { revision, throttle }: Pick<PageOptions, 'revision' | 'throttle'>,
+    { revision }: Pick<PageOptions, 'revision'>,
     begin: () => HistoryRead<T>,
     done: Callback<T>,
     caller?: Cancellable,
@@ -333,11 +337,10 @@ export class MvccStore implements Store {
       unfinished = null;
       if (pin !== null) this.#unpin(view, pin);
       if (!isLast && error instanceof CompactedError && (revision <= 0 || revision >= view.compactRevision))
-        this.#scan({ revision, throttle }, begin, done, caller, attempt + 1);
+        this.#scan({ revision }, begin, done, caller, attempt + 1);
       else done(error, result);
     };
-    // The throttle must not be what makes it fail.
-    this.#slicer.run(() => (unfinished = begin()), check, onEnd, isLast ? undefined : throttle);
+    this.#slicer.run(() => (unfinished = begin()), check, onEnd);
     if (unfinished !== null) pin = view.pins.pin(unfinished.oldestRevision);
   }
 

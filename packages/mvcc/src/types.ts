@@ -141,27 +141,15 @@ export interface PageOptions extends KeyRange {
    * Default: no limit.
    */
   readonly maxBytes?: number | undefined;
-  /** Paces a read of several keys, beyond its first 64 KiB. */
-  readonly throttle?: ReadThrottle | undefined;
   /**
-   * Gets a guess at the final size, when the result of a read of several keys reaches 64 KiB. That happens
-   * again if the read starts again. If it throws, the read fails with that error.
+   * Gets a guess at the final size, when the result of a read of several keys reaches 16 KiB. That happens
+   * again if the read outgrows the guess, or starts again. If it throws, the read fails with that error.
    */
   readonly onLarge?: ((expectedBytes: number) => void) | undefined;
   /**
    * Calls `onLarge` no sooner than at the end of the first slice, and not for a read that is done by then.
    */
   readonly defersOnLarge?: boolean | undefined;
-}
-
-/** Back-pressure from whoever takes the results of reads. */
-export interface ReadThrottle {
-  /** By how much results may grow now. Infinity if nothing holds them back; at 0 or less they wait. */
-  allowedBytes(): number;
-  /** A result has grown by this much. */
-  spend(bytes: number): void;
-  /** Calls `retry` once, in a later turn, when more may be allowed. Each may work for a slice. */
-  wait(retry: () => void): void;
 }
 
 /** The records of a range in wire format. */
@@ -427,7 +415,12 @@ export interface Store {
    * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields and fails like a `range` that
    * names its revision, or with `RangeError` if `parent` is empty or ends in 0xff.
    */
-  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>, caller?: Cancellable): void;
+  children(
+    parent: Uint8Array,
+    done: Callback<readonly KeyRecord[]>,
+    caller?: Cancellable,
+    onLarge?: PageOptions['onLarge'],
+  ): void;
   /** The records of a key that the compaction has left, deletions too. Yields and fails like `range`. */
   history(options: HistoryOptions, done: Callback<KeyHistory>, caller?: Cancellable): void;
   /**

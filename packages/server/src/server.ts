@@ -98,9 +98,6 @@ async function serve(
       hasher: bcryptHasher(bcryptCost),
       clientCertAuth: config.clientCertAuth,
       snapshotFiles,
-      // No call arrives before the transport exists.
-      excessResponseBytes: (): number =>
-        Math.max(transport.excessResponseBytes(), threads?.excessResponseBytes ?? 0),
       stopServingOnDefragment: config.stopServingOnDefragment,
       wouldCopyFillDisk: (...copy) => wouldCopyFillDisk(member, ...copy),
     });

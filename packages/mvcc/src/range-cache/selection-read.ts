@@ -73,7 +73,7 @@ export class SelectionRead extends RangeScan<Selection> {
     const perCheck = this.#staged === null ? LOOKUPS_PER_CHECK : STAGED_PER_CHECK;
     while (this.taken < wanted) {
       this.#copy(order === null ? this.taken : order[this.taken]!);
-      if (++this.taken < wanted && (this.taken % perCheck === 0 || this.heldBytes >= this.roomBytes)) yield;
+      if (++this.taken < wanted && this.taken % perCheck === 0) yield;
     }
   }
 

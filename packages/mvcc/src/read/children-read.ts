@@ -1,8 +1,10 @@
 /** Reads one level of a hierarchy of keys, and jumps over the levels below it (a skip scan). */
+
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
-import type { KeyRecord } from '../types.ts';
+import type { KeyRecord, PageOptions } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
+import { heldBytesOf } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 /** A seek costs several steps, so a small subtree is walked. */
@@ -17,9 +19,14 @@ export class ChildrenRead extends RangeScan<readonly KeyRecord[]> {
   #seekTo: Uint8Array | null = null;
 
   /** See `Store.children`. */
-  constructor(view: ReadView, parent: Uint8Array) {
-    super(view, { key: parent, end: endOfSubtree(parent), revision: 0, limit: 0 });
+  constructor(view: ReadView, parent: Uint8Array, onLarge?: PageOptions['onLarge']) {
+    super(view, { key: parent, end: endOfSubtree(parent), revision: 0, limit: 0, onLarge });
     this.#delimiter = parent.at(-1)!;
+  }
+
+  /** The count of the range includes the deeper keys, so it says nothing about the children to come. */
+  override expectedBytes(): number {
+    return 2 * this.heldBytes;
   }
 
   protected override get isComplete(): boolean {
@@ -42,8 +49,11 @@ export class ChildrenRead extends RangeScan<readonly KeyRecord[]> {
     }
     this.#steps = 0;
     const record = this.view.versionAt(head, this.revision, true);
-    if (record !== null) this.#records.push(record.load());
-    return record !== null;
+    if (record === null) return false;
+    const loaded = record.load();
+    this.#records.push(loaded);
+    this.heldBytes += heldBytesOf(loaded);
+    return true;
   }
 
   protected result(): readonly KeyRecord[] {

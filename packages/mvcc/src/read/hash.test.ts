@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Harness } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
 import { memoryBackend } from '../backend/memory.ts';
 import { openStore } from '../store.ts';
 import type { WriteTransaction } from '../types.ts';
-import { RevisionMap } from './revision-map.ts';
 
 test('sem-185 the hash at a negative revision is that of no record, also when the records are on disk', () => {
   const turns: (() => void)[] = [];
@@ -59,38 +58,6 @@ test.each([0, 1_001])('a hash at %i starts again if it holds up a compaction for
   apply((transaction) => transaction.compact(store.revision));
   while (done.mock.calls.length === 0) turns.shift()!();
   expect(done).toHaveBeenCalledWith(null, expect.objectContaining({ compactRevision: 1_001 }));
-});
-
-test('hashes that each remember many superseded records take turns at the memory', () => {
-  const turns: (() => void)[] = [];
-  let nowMs = 0;
-  const store = openStore({
-    storage: { backend: memoryBackend() },
-    monotonicMs: () => nowMs++,
-    limits: { concurrentReadBytes: 1 },
-    afterPoll: (callback) => turns.push(callback),
-  });
-  const apply = (write: (transaction: WriteTransaction) => void): void => {
-    const transaction = store.begin(store.appliedIndex + 1, 1);
-    write(transaction);
-    transaction.commit();
-  };
-  const putAll = (transaction: WriteTransaction): void => {
-    for (let n = 0; n < 30_000; n++) transaction.put(Buffer.from(`k${n}`), Buffer.from('v'), 0n);
-  };
-  apply(putAll);
-  apply((transaction) => transaction.compact(store.revision));
-  apply(putAll);
-
-  const add = vi.spyOn(RevisionMap.prototype, 'add');
-  onTestFinished(() => add.mockRestore());
-  const ends: { hash: number; entries: number }[] = [];
-  for (let calls = 0; calls < 2; calls++)
-    store.hashKv(0, (_, result) => ends.push({ hash: result!.hash, entries: add.mock.calls.length }));
-  while (ends.length < 2) turns.shift()!();
-  expect(ends[0]!.entries).toBeLessThan(50_000);
-  expect(ends[1]).toMatchObject({ hash: ends[0]!.hash });
-  expect(ends[1]!.entries).toBeGreaterThanOrEqual(60_000);
 });
 
 test('a hash is the same however often it runs out of time', () => {

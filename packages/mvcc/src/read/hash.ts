@@ -54,12 +54,8 @@ export class HistoryHash implements HistoryRead<HashResult> {
     this.#records = new LogCursor(view.records, 0, revision);
   }
 
-  get heldBytes(): number {
-    return this.#superseded.bytes;
-  }
-
-  step(clockMs: () => number, deadlineMs: number, roomBytes = Number.POSITIVE_INFINITY): HashResult | null {
-    const outOfTime = (): boolean => clockMs() >= deadlineMs || this.heldBytes >= roomBytes;
+  step(clockMs: () => number, deadlineMs: number): HashResult | null {
+    const outOfTime = (): boolean => clockMs() >= deadlineMs;
     const compactRevision = this.oldestRevision;
     if (compactRevision >= 0 && !(this.#findSuperseded(outOfTime) && this.#findAlive(outOfTime))) return null;
     const ended = this.#records.scan(outOfTime, (main, sub, frame) => {

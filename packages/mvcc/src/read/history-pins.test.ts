@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
-import { CompactedError, type ReadThrottle } from '../types.ts';
+import { CompactedError } from '../types.ts';
 import { HistoryPins } from './history-pins.ts';
 
 const KEYS = 3_000;
@@ -18,16 +18,8 @@ const LIMITS = {
 };
 
 class World extends Harness {
-  #resume = (): void => {};
-  #allowedBytes = 0;
-  /** Holds a read after its first records, until `finishRead`. */
-  readonly throttle: ReadThrottle = {
-    allowedBytes: () => this.#allowedBytes,
-    spend: () => {},
-    wait: (retry) => {
-      this.#resume = retry;
-    },
-  };
+  /** The next turn of a read that is held back. */
+  #heldTurns: (() => void)[] = [];
 
   constructor() {
     super(LIMITS);
@@ -53,15 +45,25 @@ class World extends Harness {
     this.settle();
   }
 
-  /** Lets the read look at the store and the clock. */
-  wakeRead(): void {
-    this.#resume();
+  /** Keeps back the turns that `begin` asks for, so that a read stays unfinished. */
+  hold(begin: () => void): void {
     this.settle();
+    begin();
+    this.#heldTurns = this.turns.splice(0);
   }
 
+  /** Lets the read look at the store and the clock. */
+  wakeRead(): void {
+    const turns = this.#heldTurns;
+    this.hold(() => {
+      for (const turn of turns) turn();
+    });
+  }
+
+  /** Lets the read, and all that follows from it, run to the end. */
   finishRead(): void {
-    this.#allowedBytes = Number.POSITIVE_INFINITY;
-    this.wakeRead();
+    this.turns.push(...this.#heldTurns.splice(0));
+    this.settle();
   }
 }
 
@@ -72,7 +74,7 @@ describe('a read that a compaction overtakes', () => {
     const [read, removed] = [vi.fn(), vi.fn()];
     const expected = Buffer.concat(world.store.rangePageSync(ALL).chunks);
     world.store.releaseMemory();
-    world.store.rangePage({ ...ALL, throttle: world.throttle }, read, caller);
+    world.hold(() => world.store.rangePage(ALL, read, caller));
     world.overtake();
     world.store.whenCompacted(world.store.compactRevision, removed);
     world.wakeRead();
@@ -93,25 +95,30 @@ describe('a read that a compaction overtakes', () => {
   });
 
   test('lets the history go with its caller', () => {
-    const { world, caller, removed } = overtaken();
+    const { world, caller, read, removed } = overtaken();
     caller.cancelled = true;
-    world.wakeRead();
+    world.finishRead();
+    expect(read).toHaveBeenCalledWith(expect.any(Error), null);
     expect(removed).toHaveBeenCalledWith(null);
   });
 
   test('fails after ten seconds', () => {
     const { world, read, removed } = overtaken();
     world.nowMs += 10_000;
-    world.wakeRead();
+    world.finishRead();
     expect(read).toHaveBeenCalledWith(expect.any(CompactedError), null);
     expect(removed).toHaveBeenCalledWith(null);
   });
 
   test('does not delay a snapshot', () => {
-    const { world } = overtaken();
+    const { world, read } = overtaken();
     const opened = vi.fn();
+    // With a clock that runs backwards, the snapshot needs no further turn of the queue that is held back.
+    let { nowMs } = world;
+    vi.spyOn(world, 'nowMs', 'get').mockImplementation(() => (nowMs -= 0.001));
     world.store.openSnapshot(opened);
     world.settle();
+    expect(read).not.toHaveBeenCalled();
     expect(opened).toHaveBeenCalledWith(null, expect.anything());
   });
 });

@@ -209,10 +209,12 @@ describe.each(['rangePage', 'select'] as const)('%s of 1 MB tells its size', (me
     harness.store[method]({ ...all, onLarge, defersOnLarge }, done);
     harness.settle();
     expect(done).toHaveBeenCalledExactlyOnceWith(null, expect.objectContaining({ count: KEYS }));
+    if (onLarge.mock.calls.length > 0)
+      expect(onLarge.mock.lastCall![0]).toBeGreaterThan(0.8 * KEYS * value.length);
     return onLarge.mock.calls.length;
   }
 
-  test('once', () => expect(guesses(1e9, false)).toBe(1));
-  test('also if that is deferred', () => expect(guesses(0, true)).toBe(1));
+  test('once, or again if it outgrows that', () => expect(guesses(1e9, false)).toBeOneOf([1, 2]));
+  test('also if that is deferred', () => expect(guesses(0, true)).toBeOneOf([1, 2]));
   test('unless it then ends in its first slice', () => expect(guesses(1e9, true)).toBe(0));
 });

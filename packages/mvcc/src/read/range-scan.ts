@@ -1,4 +1,5 @@
 /** The state and the loop shared by `RangeRead`, `RankedRead`, `SelectionRead` and `PageRead`. */
+import { SMALL_BYTES } from '@quorate/runtime';
 import { type ByteRange, isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
@@ -7,18 +8,17 @@ import { type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts'
 import type { HistoryRead } from './history-pins.ts';
 import type { Remainder } from './page-counts.ts';
 import { countPast, type PastCount } from './past-count.ts';
-import { SMALL_BYTES } from './sliced.ts';
 import type { ReadView } from './view.ts';
 
 /** The work between clock checks, in bytes of records. Finding a head or a record counts as bytes too. */
 const BATCH_COST = 1 << 20;
 const HEAD_COST = 2 << 10;
 const LOOKUP_COST = 6 << 10;
-/** However little room is left, since a filter may keep none of it. */
-const MIN_BATCH_BYTES = 16 << 10;
 /** A record that is not in the page cache takes a thousand times as long, so an overdue batch ends early. */
 export const LOOKUPS_PER_CHECK = 8;
 export const OVERDUE_MS = 10;
+/** A result that exceeds its guess by this factor is guessed at again. */
+const OUTGROWN = 1.25;
 
 /** The exclusive upper bound of a request's range, or null if it has none. */
 export function upperBound({ key, end }: KeyRange): Uint8Array | null {
@@ -32,11 +32,10 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** What it has of the cache besides. That counts towards its size, but takes no further memory. */
   protected sharedBytes = 0;
   readonly #maxBytes: number | undefined;
-  /** Undefined while it is deferred, and once it has been called. */
-  #onLarge: PageOptions['onLarge'];
-  #deferredOnLarge: PageOptions['onLarge'];
-  /** That of the current step. */
-  protected roomBytes = Number.POSITIVE_INFINITY;
+  readonly #onLarge: PageOptions['onLarge'];
+  /** The size at which `onLarge` is called next. */
+  #largeBytes = Number.POSITIVE_INFINITY;
+  #defersOnLarge: boolean;
   protected readonly view: ReadView;
   /** Store revision when the read began. */
   protected readonly now: number;
@@ -66,8 +65,9 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
     this.#maxBytes = options.maxBytes;
-    if (options.defersOnLarge === true) this.#deferredOnLarge = options.onLarge;
-    else this.#onLarge = options.onLarge;
+    this.#onLarge = options.onLarge;
+    this.#defersOnLarge = options.defersOnLarge === true;
+    if (this.#onLarge !== undefined && !this.#defersOnLarge) this.#largeBytes = SMALL_BYTES;
     this.view = view;
     this.now = view.revision;
     this.revision = options.revision <= 0 ? view.revision : options.revision;
@@ -83,17 +83,17 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   }
 
   /** See `SlicedWork.step`. Throws if the read is too large. */
-  step(clockMs: () => number, deadlineMs: number, roomBytes = Number.POSITIVE_INFINITY): T | null {
-    const result = this.#advance(clockMs, deadlineMs, roomBytes);
-    if (result === null && this.#deferredOnLarge !== undefined) {
-      this.#onLarge = this.#deferredOnLarge;
-      this.#deferredOnLarge = undefined;
+  step(clockMs: () => number, deadlineMs: number): T | null {
+    const result = this.#advance(clockMs, deadlineMs);
+    if (result === null && this.#defersOnLarge) {
+      this.#defersOnLarge = false;
+      this.#largeBytes = SMALL_BYTES;
       this.checkSize();
     }
     return result;
   }
 
-  #advance(clockMs: () => number, deadlineMs: number, roomBytes: number): T | null {
+  #advance(clockMs: () => number, deadlineMs: number): T | null {
     while (this.#pastCount !== null) {
       const { done, value } = this.#pastCount.next();
       if (done) {
@@ -102,18 +102,17 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
       } else if (clockMs() >= deadlineMs) return null;
     }
     this.#clockMs = clockMs;
-    this.roomBytes = roomBytes;
     this.#overdueMs = deadlineMs + OVERDUE_MS;
     while (!this.isComplete) {
       this.readBatch(this.at!);
       this.checkSize();
-      if (!this.isComplete && (this.heldBytes >= roomBytes || clockMs() >= deadlineMs)) return null;
+      if (!this.isComplete && clockMs() >= deadlineMs) return null;
     }
     while (this.afterScan !== null) {
       const { done } = this.afterScan.next();
       this.checkSize();
       if (done) this.afterScan = null;
-      else if (this.heldBytes >= roomBytes || clockMs() >= deadlineMs) return null;
+      else if (clockMs() >= deadlineMs) return null;
     }
     const count = this.knownCount === -1 ? this.counted : this.knownCount;
     // A revision before `now` is committed, even if this read is part of a transaction.
@@ -135,11 +134,13 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
     const bytes = this.heldBytes + this.sharedBytes;
     if (this.#maxBytes !== undefined && bytes > this.#maxBytes)
       throw new ReadTooLargeError(bytes, this.#maxBytes);
-    const onLarge = this.#onLarge;
-    if (onLarge === undefined || bytes < SMALL_BYTES) return;
-    this.#onLarge = undefined;
-    if (this.isComplete && this.afterScan === null) onLarge(bytes);
-    else onLarge(Math.max(bytes, this.expectedBytes() + this.#extrapolate(this.sharedBytes)));
+    if (bytes < this.#largeBytes) return;
+    const isWhole = this.isComplete && this.afterScan === null;
+    const guess = isWhole
+      ? bytes
+      : Math.max(bytes, this.expectedBytes() + this.#extrapolate(this.sharedBytes));
+    this.#largeBytes = OUTGROWN * guess;
+    this.#onLarge?.(guess);
   }
 
   /** Whether the slice has taken far longer than it should. */
@@ -168,8 +169,7 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   protected scanBatch(at: Uint8Array, high: Uint8Array | null): Uint8Array | null {
     const { heads, records } = this.view;
     // So that little is lost if `onLarge` ends the read.
-    const roomBytes = this.#onLarge === undefined ? this.roomBytes : SMALL_BYTES;
-    const maxPeekedBytes = Math.max(MIN_BATCH_BYTES, roomBytes - this.heldBytes);
+    const maxPeekedBytes = this.#largeBytes === SMALL_BYTES ? SMALL_BYTES : BATCH_COST;
     let visited = 0;
     let nextCheck = LOOKUPS_PER_CHECK;
     records.peekedCount = records.peekedBytes = 0;

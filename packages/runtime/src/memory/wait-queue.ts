@@ -9,6 +9,11 @@ import type { BudgetClock, Waiter } from './types.ts';
 /** Nothing announces that a gauge has fallen or that a waiter has become ready, so the queue looks. */
 const POLL_MS = 10;
 
+/**
+ * Behind a proxy, one line has many clients. If its first is not ready, so many others are tried in a turn.
+ */
+const PROBES = 8;
+
 interface Request<Holder> {
   readonly holder: Holder;
   readonly bytes: number;
@@ -27,6 +32,8 @@ export class WaitQueue<Holder> {
   readonly #requests = new Map<Holder, Request<Holder>>();
   /** The line whose turn is next comes first, and so does the oldest request of a line. */
   readonly #lines = new Map<string, Set<Request<Holder>>>();
+  /** Where the last probes of a line have ended. */
+  readonly #cursors = new WeakMap<object, Iterator<Request<Holder>, undefined>>();
   #isScheduled = false;
   #poll: { cancel(): void } | null = null;
 
@@ -72,8 +79,7 @@ export class WaitQueue<Holder> {
   #serve(): void {
     // A line that goes to the back of the map is visited again.
     for (const [name, line] of this.#lines) {
-      // Behind a proxy, one line holds the requests of many clients, of which only some are ready.
-      const next = line.values().find(({ waiter }) => waiter.isReady?.() !== false);
+      const next = this.#nextReady(line);
       if (next === undefined || !this.#tryGrant(next.holder, next.bytes)) continue;
       this.delete(next.holder);
       if (this.#lines.delete(name)) this.#lines.set(name, line);
@@ -81,6 +87,20 @@ export class WaitQueue<Holder> {
     }
     this.#poll?.cancel();
     this.#poll = this.size === 0 ? null : this.#clock.setTimer(POLL_MS, () => this.#serve());
+  }
+
+  #nextReady(line: Set<Request<Holder>>): Request<Holder> | undefined {
+    let next = line.values().next().value;
+    for (let probes = Math.min(PROBES, line.size - 1); next?.waiter.isReady?.() === false; probes--) {
+      if (probes === 0) return undefined;
+      next = this.#cursors.get(line)?.next().value;
+      if (next === undefined) {
+        const cursor = line.values().drop(1);
+        this.#cursors.set(line, cursor);
+        next = cursor.next().value;
+      }
+    }
+    return next;
   }
 }
 

@@ -23,6 +23,10 @@ export class RangeBudget {
     this.#maxHeldBytes = Math.floor(maxCallBytes / COPIES_OF_RECORDS);
   }
 
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
   /** The memory that the next range may take. */
   get leftBytes(): number {
     return this.#maxHeldBytes - this.#heldBytes;

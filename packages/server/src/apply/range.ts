@@ -15,7 +15,6 @@ import {
   type RangeOptions,
   type RangeResult,
   type Rank,
-  type ReadThrottle,
   runToEnd,
   type SelectionOptions,
   type Steps,
@@ -45,11 +44,10 @@ export function keyText(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
-export function rangeOptions(
-  request: RangeOperation,
-  maxBytes?: number,
-  throttle?: ReadThrottle,
-): RangeOptions {
+/** How the store tells a reader that its result is getting large. */
+export type Growth = Pick<PageOptions, 'onLarge' | 'defersOnLarge'>;
+
+export function rangeOptions(request: RangeOperation, maxBytes?: number, growth?: Growth): RangeOptions {
   const sorts = !request.countOnly && isSorted(request);
   const rankBy = sorts && request.limit <= MAX_RANKED ? limitRankOf(request) : undefined;
   const limit = request.limit <= 0 || (sorts && rankBy === undefined) ? 0 : request.limit + 1;
@@ -62,7 +60,8 @@ export function rangeOptions(
     filter: !request.countOnly && isFiltered(request) ? passesFilters.bind(null, request) : undefined,
     rankBy,
     maxBytes,
-    throttle,
+    onLarge: growth?.onLarge,
+    defersOnLarge: growth?.defersOnLarge,
     countOnly: request.countOnly,
     // Values that decide the order must be read, and are dropped afterwards.
     keysOnly: request.keysOnly && request.sortTarget !== SortTarget.VALUE,
@@ -74,29 +73,32 @@ export function isPage(request: RangeOperation): boolean {
   return request.rangeEnd.length > 0 && !request.countOnly && !isSorted(request) && !isFiltered(request);
 }
 
-export function rangePageOptions(
-  request: RangeOperation,
-  maxBytes?: number,
-  throttle?: ReadThrottle,
-  onLarge?: PageOptions['onLarge'],
-  defersOnLarge?: boolean,
-): PageOptions {
+export function rangePageOptions(request: RangeOperation, maxBytes?: number, growth?: Growth): PageOptions {
   const { key, end } = keyRange(request.key, request.rangeEnd);
   const { revision, limit, keysOnly } = request;
-  return { key, end, revision, limit, keysOnly, maxBytes, throttle, onLarge, defersOnLarge };
+  return {
+    key,
+    end,
+    revision,
+    limit,
+    keysOnly,
+    maxBytes,
+    onLarge: growth?.onLarge,
+    defersOnLarge: growth?.defersOnLarge,
+  };
 }
 
 /** Null unless the response may have many records, which the store can choose, sort and encode. */
 export function selectionOptions(
   request: RangeOperation,
   maxBytes: number,
-  throttle?: ReadThrottle,
+  growth?: Growth,
 ): SelectionOptions | null {
   if (request.rangeEnd.length === 0 || request.countOnly) return null;
   const { key, end, revision, limit, filter, keysOnly = false } = rangeOptions(request);
   const orderBy = isSorted(request) ? rankOf(request) : undefined;
   if (limit > 0 || typeof orderBy === 'string') return null;
-  return { key, end, revision, limit: request.limit, keysOnly, filter, orderBy, maxBytes, throttle };
+  return { key, end, revision, limit: request.limit, keysOnly, filter, orderBy, maxBytes, ...growth };
 }
 
 /** Sorts and limits what the store returned. */

@@ -5,7 +5,6 @@
  * again after an election, would hold the heartbeats back and cause the next election.
  */
 
-import type { ReadThrottle } from '@quorate/mvcc';
 import type { WorkQueue } from '@quorate/runtime';
 import { type Cancellable, DomainError } from '../errors.ts';
 import type { ServedMember } from '../member/views.ts';
@@ -13,7 +12,6 @@ import type { ServedMember } from '../member/views.ts';
 export interface ReadContext {
   readonly member: Pick<ServedMember, 'store' | 'ended' | 'limits'>;
   readonly scans: WorkQueue;
-  readonly throttle?: ReadThrottle;
   readonly call: Cancellable;
 }
 

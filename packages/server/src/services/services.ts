@@ -56,8 +56,6 @@ export interface ServiceOptions {
   readonly stopServingOnDefragment?: boolean;
   /** If it says so, a defragmentation is refused, and a snapshot is not spooled. Default: never. */
   readonly wouldCopyFillDisk?: (folder: string, otherCopies: number, reserveBytes?: number) => boolean;
-  /** That of the transport. An excess slows large reads, and watches that catch up. Default: none. */
-  readonly excessResponseBytes?: () => number;
   /** Default: simple tokens. */
   readonly tokens?: TokenProvider;
   /** Default: bcrypt. */
@@ -96,7 +94,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
   return {
     handlers: guarded(authenticator, calls, [
       ...authHandlers(member, header, passwords, tokens),
-      ...kvHandlers(member, header, options.excessResponseBytes),
+      ...kvHandlers(member, header),
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),

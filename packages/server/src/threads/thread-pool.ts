@@ -8,13 +8,7 @@
  */
 
 import type { Socket } from 'node:net';
-import {
-  createSharedGauges,
-  defaultLimits,
-  type HandlerTable,
-  type HttpHandOver,
-  type Limits,
-} from '@quorate/grpc-server';
+import { createSharedGauges, type HandlerTable, type HttpHandOver, type Limits } from '@quorate/grpc-server';
 import { Backlog, httpHandlers, InputBudget, looksLikeHttp2, methodsOf } from '@quorate/grpc-server/relay';
 import { ACCOUNTS } from '../config/accounts.ts';
 import type { ServerConfig } from '../config/config.ts';
@@ -64,7 +58,6 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   readonly #permits: ReadPermits;
   readonly #permitBoard = new PermitBoard();
   readonly #pulse = new Pulse();
-  readonly #serverQueueBytes: number;
   readonly #spareTimer: Timer;
   #threads: ConnectionThread[] = [];
   #maxThreads: number;
@@ -76,7 +69,6 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     this.#options = options;
     this.#maxThreads = plan.count;
     this.#spareTimer = member.env.setTimer(SPARE_MS, () => void workers.release());
-    this.#serverQueueBytes = options.limits.serverQueueBytes ?? defaultLimits.serverQueueBytes;
     this.#firstBytes = new FirstBytes(member.env);
     this.#permits = new ReadPermits(member, newKeyCache(config), this.#permitBoard);
     this.#handlers = new Map([
@@ -148,11 +140,6 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
       ...this.#threads.map((thread) => thread.terminate()),
     ]);
     this.#pulse.stop();
-  }
-
-  /** A lower bound of the transport's `excessResponseBytes` that does not wait for the threads. */
-  get excessResponseBytes(): number {
-    return Math.max(0, this.#backlog.offeredBytes - this.#serverQueueBytes);
   }
 
   /** A lower bound of the transport's unread responses, which does not wait for the threads. */

@@ -75,7 +75,6 @@ export function memberConfig(config: ServerConfig, world: World): MemberConfig {
     maxRequestBytes: config.maxRequestBytes,
     storeLimits: {
       rangeCacheBytes: accountBytes('range_cache', sizes),
-      concurrentReadBytes: accountBytes('reads', sizes),
       maxTransactionMs: MAX_TRANSACTION_MS,
       ...freeListLimits(config.autoSpace, config.quotaBytes),
       ...FREE_LIST_DISK_LIMITS,
@@ -105,9 +104,7 @@ function discoverer(config: ServerConfig, discovery: DiscoveryConfig, { env }: W
   };
 }
 
-export function httpConfig(
-  config: ServerConfig,
-): Omit<HttpFrontConfig, 'transport' | 'hasStalledThread'> {
+export function httpConfig(config: ServerConfig): Omit<HttpFrontConfig, 'transport' | 'hasStalledThread'> {
   return {
     hasOwnListeners: config.listenClientHttpUrls.length > 0,
     hasMetricsListeners: config.listenMetricsUrls.length > 0,

@@ -17,6 +17,7 @@ import {
 } from '@quorate/proto';
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { openAccounts } from '../../src/config/accounts.ts';
 import { PendingRevocations } from '../../src/consensus/pending-revocations.ts';
 import { DomainError } from '../../src/errors.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
@@ -56,6 +57,7 @@ beforeEach(() => {
       store: world.store as never,
       lessor: world.lessor,
       limits: TEST_LIMITS,
+      memory: openAccounts(world.env as never, TEST_LIMITS),
       get leader() {
         return member.leader;
       },

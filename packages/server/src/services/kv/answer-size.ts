@@ -46,7 +46,7 @@ export function withAnswerLimit<Write extends DeleteRangeOperation | TxnOperatio
 }
 
 /** The ranges and previous values of all branches. */
-function readsOf(step: TxnStep, found: RangeOperation[]): RangeOperation[] {
+export function readsOf(step: TxnStep, found: RangeOperation[]): RangeOperation[] {
   if (step.kind === 'txn') {
     for (const nested of step.success) readsOf(nested, found);
     for (const nested of step.failure) readsOf(nested, found);

@@ -16,11 +16,12 @@ import {
   StoreReplacedError,
 } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
-import { WorkQueue } from '@quorate/runtime';
+import { SMALL_BYTES, WorkQueue } from '@quorate/runtime';
 import type {
   CompactOperation,
   DeleteRangeOperation,
   Operation,
+  PutOperation,
   RangeOperation,
   TxnOperation,
   TxnStep,
@@ -37,11 +38,12 @@ import {
 import type { DeleteRangeOutcome, KvOutcome, Outcome, PutOutcome, TxnOutcome } from '../../apply/results.ts';
 import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { Answers, NO_ROOM, Room } from '../answers.ts';
+import { ownerOf } from '../auth/authorized-call.ts';
 import { confirmReadFor } from '../confirm-read.ts';
 import type { ResponseHeader } from '../header.ts';
-import { endIfAbandoned, fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
+import { fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
 import { withAnswerLimit } from './answer-size.ts';
-import { ListLines } from './list-lines.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
 import {
@@ -51,7 +53,6 @@ import {
   decodeRangeRequest,
   decodeTxnRequest,
 } from './requests.ts';
-import { admitValue, ResponseThrottle } from './response-throttle.ts';
 import {
   encodeDeleteRangeResponse,
   encodeHeaderResponse,
@@ -67,6 +68,7 @@ import {
   releaseOutcome,
   type WriteOutcome,
 } from './responses.ts';
+import { ResultSizes, withOwnBytes } from './result-size.ts';
 import { SharedValues } from './shared-values.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
 import { WaitingKeys } from './waiting-keys.ts';
@@ -74,67 +76,89 @@ import { checkWriteSize } from './write-size.ts';
 
 const KV = services['etcdserverpb.KV'];
 
+type Respond<Kind> = (call: UnaryCall, outcome: Extract<Outcome, { kind: Kind }>, room?: Room) => void;
+
 interface Reader {
   readonly member: ServedMember;
   readonly header: ResponseHeader;
   readonly responses: WorkQueue;
   readonly scans: WorkQueue;
-  readonly throttle: ResponseThrottle;
+  readonly answers: Answers;
   readonly values: SharedValues;
-  readonly lines: ListLines;
 }
 
-/** @param excessBytes see `GrpcServer.excessResponseBytes` */
-export function kvHandlers(member: ServedMember, header: ResponseHeader, excessBytes = () => 0): Route[] {
+export function kvHandlers(member: ServedMember, header: ResponseHeader): Route[] {
   const { limits, env } = member;
   const responses = new WorkQueue(env, 'scans');
   const scans = new WorkQueue(env, 'reads');
   // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
   const localGets = new WorkQueue(env, 'reads');
   const waiting = new WaitingKeys(member.store);
-  const throttle = new ResponseThrottle(env, excessBytes, limits.maxCallBytes);
-  const lines = new ListLines(member, scans);
-  const reader: Reader = { member, header, responses, scans, throttle, values: new SharedValues(env), lines };
+  const answers = new Answers(member);
+  const resultSizes = new ResultSizes(member.store);
+  const reader: Reader = { member, header, responses, scans, answers, values: new SharedValues(env) };
 
-  /** @param operation null if the call has failed already */
   function propose<Kind extends Outcome['kind']>(
-    operation: Operation | null,
+    operation: Operation,
     encodedBytes: number,
     call: UnaryCall,
     kind: Kind,
-    respond: (call: UnaryCall, outcome: Extract<Outcome, { kind: Kind }>) => void,
+    respond: Respond<Kind>,
+    room?: Room,
   ): void {
-    if (operation === null) return;
     proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
-      if (error !== null) fail(call, error);
+      if (error !== null) failIn(room, call, error);
       else if (outcome?.kind !== kind) throw new Error('an operation gave an outcome of another kind');
-      else respond(call, outcome as Extract<Outcome, { kind: Kind }>);
+      else respond(call, outcome as Extract<Outcome, { kind: Kind }>, room);
     });
   }
 
-  function answerPut(call: UnaryCall, outcome: PutOutcome): void {
-    if (isBarePut(outcome)) call.reply(encodePutResponse(header, outcome));
-    else answerOutcome(reader, call, outcome, encodePutResponse);
-  }
-
-  function answerDelete(call: UnaryCall, outcome: DeleteRangeOutcome): void {
-    answerOutcome(reader, call, outcome, encodeDeleteRangeResponse);
-  }
-
-  function answerTxn(call: UnaryCall, outcome: TxnOutcome): void {
-    if (outcome.responses.every(isBarePut)) call.reply(encodeTxnResponse(header, outcome));
-    else answerOutcome(reader, call, outcome, encodeTxnResponse);
-  }
-
-  /** @returns what to propose, or null after failing the call */
-  function admitSize(operation: DeleteRangeOperation | TxnOperation, call: UnaryCall): Operation | null {
+  /** Proposes a write that may be too large, or may have to wait for room for the records that it returns. */
+  function proposeSized<Write extends PutOperation | DeleteRangeOperation | TxnOperation>(
+    given: Write,
+    encodedBytes: number,
+    call: UnaryCall,
+    respond: Respond<Write['kind']>,
+  ): void {
+    let operation: Operation & TxnStep = given;
+    let resultBytes: number;
     try {
-      checkWriteSize(member.store, operation, limits);
-      return withAnswerLimit(member, operation);
+      if (given.kind !== 'put') {
+        checkWriteSize(member.store, given, limits);
+        operation = withAnswerLimit(member, given);
+      }
+      resultBytes = resultSizes.expectedBytes(operation);
     } catch (error) {
       fail(call, error as Error);
-      return null;
+      return;
     }
+    if (resultBytes < SMALL_BYTES) {
+      propose(operation, encodedBytes, call, given.kind, respond);
+      return;
+    }
+    const retry = (error: Error | null): void => {
+      if (error !== null) failIn(room, call, error);
+      else if (call.cancelled) failIn(room, call, new DomainError('REQUEST_CANCELED'));
+      else propose(operation, encodedBytes, call, given.kind, respond, room);
+    };
+    const room = new Room(answers, call, retry, { account: 'write_results', requestBytes: encodedBytes });
+    if (room.claim(resultBytes)) propose(operation, encodedBytes, call, given.kind, respond, room);
+    else operation = withOwnBytes(operation);
+  }
+
+  function answerPut(call: UnaryCall, outcome: PutOutcome, room?: Room): void {
+    if (room === undefined && isBarePut(outcome)) call.reply(encodePutResponse(header, outcome));
+    else answerOutcome(reader, call, outcome, encodePutResponse, room);
+  }
+
+  function answerDelete(call: UnaryCall, outcome: DeleteRangeOutcome, room?: Room): void {
+    answerOutcome(reader, call, outcome, encodeDeleteRangeResponse, room);
+  }
+
+  function answerTxn(call: UnaryCall, outcome: TxnOutcome, room?: Room): void {
+    if (room === undefined && outcome.responses.every(isBarePut))
+      call.reply(encodeTxnResponse(header, outcome));
+    else answerOutcome(reader, call, outcome, encodeTxnResponse, room);
   }
 
   function range(operation: RangeOperation, call: UnaryCall, encodedBytes: number): void {
@@ -162,24 +186,24 @@ export function kvHandlers(member: ServedMember, header: ResponseHeader, excessB
     }
     const operation = readsNegativeRevision(given) ? atCurrentRevision(given) : given;
     if (isReadOnly(operation)) readOnlyTxn(operation, call, encodedBytes);
-    else propose(admitSize(operation, call), encodedBytes, call, 'txn', answerTxn);
+    else proposeSized(operation, encodedBytes, call, answerTxn);
   }
 
   function readOnlyTxn(operation: TxnOperation, call: UnaryCall, encodedBytes: number): void {
-    const read = (): void =>
-      readTxn({ member, scans, throttle, call }, operation, (error, outcome) => {
-        if (error !== null) fail(call, error);
-        else answerTxn(call, outcome!);
-      });
+    const read = (problem: Error | null): void => {
+      if (problem !== null) fail(call, problem);
+      else {
+        readTxn({ member, scans, answers, room, call }, operation, (error, outcome) => {
+          if (error === null) answerTxn(call, outcome!, room);
+          else if (error !== NO_ROOM) failIn(room, call, error);
+        });
+      }
+    };
+    const room = new Room(answers, call, read, { requestBytes: encodedBytes });
     const isLocal = isSerializable(operation);
     if (isLocal && member.isStale) refuse(call, 'MEMBER_JOINING');
-    else if (isLocal) read();
-    else {
-      confirmReadFor(member, call, encodedBytes, (error) => {
-        if (error !== null) fail(call, error);
-        else read();
-      });
-    }
+    else if (isLocal) read(null);
+    else confirmReadFor(member, call, encodedBytes, read);
   }
 
   function compact(operation: CompactOperation, call: UnaryCall, encodedBytes: number): void {
@@ -202,12 +226,13 @@ export function kvHandlers(member: ServedMember, header: ResponseHeader, excessB
 
   return [
     [KV.Range.path, unaryMethod(member, (bytes) => decodeRangeRequest(copy(bytes)), range)],
-    [KV.RangeStream.path, rangeStreamMethod(member, header, { scans, throttle }, responses)],
+    [KV.RangeStream.path, rangeStreamMethod(member, header, { scans, answers }, responses)],
     [
       KV.Put.path,
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {
         const refusal = checkPut(operation);
         if (refusal !== null) refuse(call, refusal);
+        else if (operation.prevKv) proposeSized(operation, encodedBytes, call, answerPut);
         else propose(operation, encodedBytes, call, 'put', answerPut);
       }),
     ],
@@ -216,7 +241,7 @@ export function kvHandlers(member: ServedMember, header: ResponseHeader, excessB
       unaryMethod(member, decodeDeleteRangeRequest, (operation, call, encodedBytes) => {
         const refusal = checkDeleteRange(operation);
         if (refusal !== null) refuse(call, refusal);
-        else propose(admitSize(operation, call), encodedBytes, call, 'delete-range', answerDelete);
+        else proposeSized(operation, encodedBytes, call, answerDelete);
       }),
     ],
     [KV.Txn.path, unaryMethod(member, (bytes) => decodeTxn(bytes, limits.maxTxnOps), txn)],
@@ -259,13 +284,21 @@ function answerOutcome<Written extends WriteOutcome>(
   call: UnaryCall,
   outcome: Written,
   encode: (header: ResponseHeader, outcome: Written) => Uint8Array,
+  room?: Room,
 ): void {
   const release = releaseOutcome(outcome);
-  if (isBestInParts(outcome)) answerInSlices(responses, call, encodeOutcomeParts(header, outcome), release);
+  if (isBestInParts(outcome))
+    answerInSlices(responses, call, encodeOutcomeParts(header, outcome), release, room);
   else {
     answer(call, () => encode(header, outcome));
     release?.();
+    room?.release();
   }
+}
+
+function failIn(room: Room | undefined, call: UnaryCall, error: Error): void {
+  room?.release();
+  fail(call, error);
 }
 
 /** Replies with the result of `encode`, or fails the call if it throws. */
@@ -287,81 +320,111 @@ function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall):
   else reader.scans.admit(() => readRange(reader, operation, call));
 }
 
-/** Answers from the local store. */
-function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
-  const { member, header, throttle, lines } = reader;
-  if (endIfAbandoned(call)) return;
-  if (member.ended) {
-    refuse(call, 'SERVER_STOPPED');
-    return;
-  }
-  const { limits } = member;
-  if (isPage(operation)) {
-    lines.run<RangePage>(
-      call,
-      operation,
-      (done, onLarge, defersOnLarge) =>
-        member.store.rangePage(
-          rangePageOptions(operation, limits.maxCallBytes, throttle, onLarge, defersOnLarge),
-          done,
-          call,
-        ),
-      (error, page) => {
-        if (error !== null) retryOrFail(reader, operation, call, error);
-        else answer(call, () => rangeParts(header, page!, page!.count > page!.records), page!.release);
+/**
+ * Answers from the local store.
+ * @param granted is given if the read has waited for memory
+ */
+function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall, granted?: Room): void {
+  const { member } = reader;
+  if (call.cancelled || member.ended)
+    failIn(granted, call, new DomainError(call.cancelled ? 'REQUEST_CANCELED' : 'SERVER_STOPPED'));
+  else if (operation.rangeEnd.length > 0)
+    readList(reader, operation, call, granted ?? roomOf(reader, operation, call));
+  else {
+    member.store.range(
+      rangeOptions(operation),
+      (error, result) => {
+        if (error !== null) retryOrFail(reader, operation, call, error, granted);
+        else answerRange(reader, operation, result!, call, granted);
       },
+      call,
     );
+  }
+}
+
+function roomOf(reader: Reader, operation: RangeOperation, call: UnaryCall): Room {
+  const retry = (error: Error | null): void => {
+    if (error !== null) fail(call, error);
+    else reader.scans.admit(() => readRange(reader, operation, call, room), ownerOf(call));
+  };
+  const requestBytes = operation.key.length + operation.rangeEnd.length;
+  const room = new Room(reader.answers, call, retry, { requestBytes });
+  return room;
+}
+
+function readList(reader: Reader, operation: RangeOperation, call: UnaryCall, room: Room): void {
+  const { member, header, answers } = reader;
+  const { store, limits } = member;
+  // With nothing to wait for, its size matters only if it runs on beside others. Guessing it takes time.
+  const growth = { onLarge: room.onLarge, defersOnLarge: answers.isClear(call) };
+  const onPage = (error: Error | null, page: RangePage | Selection | null): void => {
+    if (page === null) {
+      retryOrFail(reader, operation, call, error!, room);
+      return;
+    }
+    const more = 'more' in page ? page.more : page.count > page.records;
+    answer(call, () => rangeParts(header, page, more), page.release);
+    room.release();
+  };
+  if (isPage(operation)) {
+    store.rangePage(rangePageOptions(operation, limits.maxCallBytes, growth), onPage, call);
     return;
   }
   const maxBytes = Math.floor(limits.maxCallBytes / COPIES_OF_RECORDS);
-  const selection = selectionOptions(operation, maxBytes, throttle);
-  if (selection !== null) {
-    lines.run<Selection>(
-      call,
-      operation,
-      (done, onLarge, defersOnLarge) =>
-        member.store.select({ ...selection, onLarge, defersOnLarge }, done, call),
-      (error, page) => {
-        if (error !== null) retryOrFail(reader, operation, call, error);
-        else answer(call, () => rangeParts(header, page!, page!.more), page!.release);
-      },
-    );
-    return;
+  const selection = selectionOptions(operation, maxBytes, growth);
+  if (selection !== null) store.select(selection, onPage, call);
+  else {
+    const onResult = (error: Error | null, result: RangeResult | null): void => {
+      if (error !== null) retryOrFail(reader, operation, call, error, room);
+      else answerRange(reader, operation, result!, call, room);
+    };
+    store.range(rangeOptions(operation, maxBytes, growth), onResult, call);
   }
-  member.store.range(
-    rangeOptions(operation, maxBytes, throttle),
-    (error, result) => {
-      if (error !== null) retryOrFail(reader, operation, call, error);
-      else answerRange(reader, operation, result!, call);
-    },
-    call,
-  );
 }
 
 /** If a snapshot has replaced the store meanwhile, reads the newer state instead. */
-function retryOrFail(reader: Reader, operation: RangeOperation, call: UnaryCall, error: Error): void {
-  if (error instanceof StoreReplacedError) readRange(reader, operation, call);
-  else fail(call, error);
+function retryOrFail(
+  reader: Reader,
+  operation: RangeOperation,
+  call: UnaryCall,
+  error: Error,
+  room?: Room,
+): void {
+  if (error instanceof StoreReplacedError) readRange(reader, operation, call, room);
+  else if (error !== NO_ROOM) failIn(room, call, error);
 }
 
-function answerRange(reader: Reader, operation: RangeOperation, result: RangeResult, call: UnaryCall): void {
-  const { header, responses, values } = reader;
+function answerRange(
+  reader: Reader,
+  operation: RangeOperation,
+  result: RangeResult,
+  call: UnaryCall,
+  granted?: Room,
+): void {
+  const { header, responses, values, answers } = reader;
   const { records } = result;
   const isOneValue = records.length === 1 && !operation.keysOnly;
   const joined = isOneValue ? values.join(records[0]!) : null;
   // A read of the past has made its own copy by now.
   if (joined !== null) records[0]!.release?.();
-  if (joined === null && fitsOneBatch(records)) {
+  // Only loading a value tells its size. One that is shared takes no further memory.
+  const bytes = isOneValue && joined === null ? records[0]!.encoded.length : 0;
+  const mustClaim = bytes >= SMALL_BYTES && !answers.isClear(call);
+  const room = granted ?? (mustClaim ? roomOf(reader, operation, call) : undefined);
+  if (mustClaim && !room!.claim(bytes)) records[0]!.release?.();
+  else if (joined === null && fitsOneBatch(records)) {
     call.reply(encodeRangeResponse(header, shapeRange(operation, result)));
-    return;
-  }
-  // A later state is as linearizable as the one that was confirmed.
-  const readAgain = (): void => readRange(reader, operation, call);
-  if (joined === null && !admitValue({ ...reader, call }, operation, result, readAgain)) return;
-  if (isOneValue) {
+    room?.release();
+  } else if (isOneValue) {
     const { record, release } = joined ?? values.offer(records[0]!);
-    answerInSlices(responses, call, largeRange(header, operation, { ...result, records: [record] }), release);
-  } else answerInSlices(responses, call, largeRange(header, operation, result), releaseLarge(records));
+    answerInSlices(
+      responses,
+      call,
+      largeRange(header, operation, { ...result, records: [record] }),
+      release,
+      room,
+    );
+  } else answerInSlices(responses, call, largeRange(header, operation, result), releaseLarge(records), room);
 }
 
 function* largeRange(header: ResponseHeader, operation: RangeOperation, result: RangeResult) {
@@ -372,14 +435,19 @@ function answerInSlices(
   responses: WorkQueue,
   call: UnaryCall,
   steps: Steps<Uint8Array[]>,
-  onSent?: () => void,
+  onSent: (() => void) | undefined,
+  room: Room | undefined,
 ): void {
   const check = (): void => {
     if (call.cancelled) throw new DomainError('REQUEST_CANCELED');
   };
   responses.run(
     steps,
-    (error, parts) => (error === null ? answer(call, () => parts!, onSent) : fail(call, error)),
+    (error, parts) => {
+      if (error === null) answer(call, () => parts!, onSent);
+      else fail(call, error);
+      room?.release();
+    },
     check,
   );
 }

@@ -13,12 +13,12 @@ import type { WorkQueue } from '@quorate/runtime';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { NO_ROOM, Room } from '../answers.ts';
 import { confirmReadFor } from '../confirm-read.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
-import type { ReadContext } from '../read-context.ts';
 import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
-import { readOutcome } from './read-outcome.ts';
+import { type AnswerContext, readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
 import { rangeStreamParts } from './responses.ts';
 import { checkRangeStream } from './validate.ts';
@@ -28,7 +28,7 @@ const FIRST_CHUNK_KEYS = 10;
 export function rangeStreamMethod(
   member: ServedMember,
   header: ResponseHeader,
-  pacing: Pick<ReadContext, 'scans' | 'throttle'>,
+  pacing: Pick<AnswerContext, 'scans' | 'answers'>,
   chunks: WorkQueue,
 ): StreamHandler {
   return {
@@ -58,7 +58,7 @@ export function rangeStreamMethod(
 function streamRange(
   member: ServedMember,
   header: ResponseHeader,
-  context: ReadContext,
+  reading: Omit<AnswerContext, 'room'>,
   chunks: WorkQueue,
   range: RangeOperation,
   call: StreamCall,
@@ -68,15 +68,23 @@ function streamRange(
   /** The first read fixes the revision and the count for the whole stream. */
   let first: Pick<RangeOutcome, 'count' | 'revision'> | null = null;
 
+  /** Where the chunk that is being read begins. */
+  let chunkKey = range.key;
+  const room = new Room(reading.answers, call, () => readChunk(chunkKey));
+  const context = { ...reading, room };
+
   function readChunk(key: Uint8Array): void {
-    if (call.cancelled) return;
-    if (member.ended) {
-      failStream(call, 'SERVER_STOPPED');
+    chunkKey = key;
+    if (call.cancelled || member.ended) {
+      room.release();
+      if (!call.cancelled) failStream(call, 'SERVER_STOPPED');
       return;
     }
     const limit = Math.min(chunkKeys, keysLeft);
     const revision = range.revision > 0 ? range.revision : (first?.revision ?? 0);
     readOutcome(context, { ...range, key, revision, limit }, null, (error, chunk) => {
+      if (error === NO_ROOM) return;
+      room.release();
       if (call.cancelled) return;
       if (error instanceof ReadTooLargeError && limit > 1) {
         // Large values have followed small ones.

@@ -4,8 +4,8 @@ import type { RangeOperation } from '../../apply/operations.ts';
 import { isPage, rangeOptions, rangePageOptions, selectionOptions, shapeRange } from '../../apply/range.ts';
 import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
-import { type ReadContext, unlessGone, whenAdmitted } from '../read-context.ts';
-import { admitValue } from './response-throttle.ts';
+import { type AnsweredCall, type Answers, NO_ROOM, type Room } from '../answers.ts';
+import { type ReadContext, whenAdmitted } from '../read-context.ts';
 
 /**
  * For a stream. Well below the 2 GiB that a message may have, so that a larger chunk is read again in parts.
@@ -14,8 +14,16 @@ const MAX_CHUNK_BYTES = 2 ** 30;
 
 type OutcomeDone = (error: Error | null, outcome: RangeOutcome | null) => void;
 
+export interface AnswerContext extends ReadContext {
+  readonly answers: Answers;
+  readonly call: AnsweredCall;
+  /** It holds the whole answer, of which `budget` has the earlier ranges. */
+  readonly room: Room;
+}
+
+/** Fails with `NO_ROOM` if the whole answer has to wait. */
 export function readOutcome(
-  context: ReadContext,
+  context: AnswerContext,
   range: RangeOperation,
   budget: RangeBudget | null,
   done: OutcomeDone,
@@ -25,17 +33,22 @@ export function readOutcome(
 }
 
 function readNow(
-  context: ReadContext,
+  context: AnswerContext,
   range: RangeOperation,
   budget: RangeBudget | null,
   done: OutcomeDone,
 ): void {
-  const { member, throttle, call } = context;
+  const { member, answers, room, call } = context;
   const { store, limits } = member;
   const maxBytes = budget?.leftBytes ?? Math.min(limits.maxCallBytes, MAX_CHUNK_BYTES);
+  const earlierBytes = budget?.heldBytes ?? 0;
+  const growth = {
+    onLarge: (bytes: number) => room.onLarge(earlierBytes + bytes),
+    defersOnLarge: answers.isClear(call),
+  };
   if (isPage(range)) {
     store.rangePage(
-      rangePageOptions(range, maxBytes, throttle),
+      rangePageOptions(range, maxBytes, growth),
       (error, page) => {
         if (page === null) return done(error, null);
         budget?.chargePage(page);
@@ -46,7 +59,7 @@ function readNow(
     );
     return;
   }
-  const selection = budget && selectionOptions(range, maxBytes, throttle);
+  const selection = budget && selectionOptions(range, maxBytes, growth);
   if (selection !== null) {
     store.select(
       selection,
@@ -60,11 +73,16 @@ function readNow(
     );
   } else {
     store.range(
-      rangeOptions(range, maxBytes, throttle),
+      rangeOptions(range, maxBytes, growth),
       (error, result) => {
         if (result === null) return done(error, null);
-        const readAgain = () => unlessGone(context, done, () => readNow(context, range, budget, done));
-        if (!admitValue(context, range, result, readAgain)) return;
+        if (
+          range.rangeEnd.length === 0 &&
+          !room.claim(earlierBytes + (result.records[0]?.encoded.length ?? 0))
+        ) {
+          result.records[0]?.release?.();
+          return done(NO_ROOM, null);
+        }
         budget?.charge(result);
         done(null, shapeRange(range, result));
       },

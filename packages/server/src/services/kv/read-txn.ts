@@ -3,15 +3,17 @@
  * when the txn starts. If a compaction passes that revision meanwhile, or a snapshot replaces the store, the
  * txn restarts.
  */
+
 import { CompactedError, type RangeResult, StoreReplacedError } from '@quorate/mvcc';
 import { compareRange, counterexampleOptions } from '../../apply/compare.ts';
 import type { Compare, RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
 import { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { checkRevision } from '../../apply/txn.ts';
+import { NO_ROOM } from '../answers.ts';
 import { ResponseTooLargeError } from '../header.ts';
-import { type ReadContext, whenAdmitted } from '../read-context.ts';
-import { readOutcome } from './read-outcome.ts';
+import { whenAdmitted } from '../read-context.ts';
+import { type AnswerContext, readOutcome } from './read-outcome.ts';
 
 /** Whether both branches hold only ranges. Any nested txn, even an empty one, counts as a write. */
 export function isReadOnly(operation: TxnOperation): boolean {
@@ -36,12 +38,15 @@ const MAX_ATTEMPTS = 3;
 
 type TxnDone = (error: Error | null, outcome: TxnOutcome | null) => void;
 
-/** @param operation one for which `isReadOnly` holds */
-export function readTxn(context: ReadContext, operation: TxnOperation, done: TxnDone, attempt = 1): void {
+/**
+ * @param operation one for which `isReadOnly` holds
+ * @param done gets `NO_ROOM` if the txn has to wait, and be read again from its start
+ */
+export function readTxn(context: AnswerContext, operation: TxnOperation, done: TxnDone, attempt = 1): void {
   whenAdmitted(context, done, () => attemptTxn(context, operation, done, attempt));
 }
 
-function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone, attempt: number): void {
+function attemptTxn(context: AnswerContext, operation: TxnOperation, done: TxnDone, attempt: number): void {
   const { store } = context.member;
   const { revision, compactRevision, gaps } = store;
   function fail(error: Error): void {
@@ -66,7 +71,7 @@ function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone
 }
 
 function evaluateCompares(
-  context: ReadContext,
+  context: AnswerContext,
   compares: readonly Compare[],
   revision: number,
   fail: (error: Error) => void,
@@ -93,7 +98,7 @@ function evaluateCompares(
 }
 
 function readRanges(
-  context: ReadContext,
+  context: AnswerContext,
   steps: readonly RangeOperation[],
   revision: number,
   fail: (error: Error) => void,
@@ -103,6 +108,11 @@ function readRanges(
   const budget = new RangeBudget(context.member.limits.maxCallBytes);
   const next = withoutRecursion(() => {
     const step = steps[responses.length];
+    // Many small ranges add up, and so do those that were read in one slice.
+    if (step !== undefined && !context.room.claim(budget.heldBytes)) {
+      fail(NO_ROOM);
+      return;
+    }
     if (step === undefined) {
       done(responses);
       return;

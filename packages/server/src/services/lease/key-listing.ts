@@ -12,35 +12,44 @@ const PAGE_KEYS = 1_024;
 const KEYS_TAG = 0x2a;
 
 export class KeyListing implements SlicedWork<Uint8Array[]> {
-  heldBytes = 0;
+  #heldBytes = 0;
   readonly #store: Pick<Store, 'leaseKeys'>;
   readonly #id: bigint;
   readonly #maxBytes: number;
+  readonly #onGrowth: (bytes: number) => void;
   readonly #pages: Uint8Array[] = [];
   #low: Uint8Array = EMPTY_BYTES;
 
-  constructor(store: Pick<Store, 'leaseKeys'>, id: bigint, maxBytes: number) {
+  /** @param onGrowth gets the size so far, and ends the listing by throwing */
+  constructor(
+    store: Pick<Store, 'leaseKeys'>,
+    id: bigint,
+    maxBytes: number,
+    onGrowth: (bytes: number) => void,
+  ) {
+    this.#onGrowth = onGrowth;
     this.#store = store;
     this.#id = id;
     this.#maxBytes = maxBytes;
   }
 
   /** @throws ReadTooLargeError once the pages exceed `maxBytes` */
-  step(clockMs: () => number, deadlineMs: number, roomBytes = Number.POSITIVE_INFINITY): Uint8Array[] | null {
+  step(clockMs: () => number, deadlineMs: number): Uint8Array[] | null {
     do {
       const keys = this.#store.leaseKeys(this.#id, this.#low, PAGE_KEYS);
       this.#add(keys);
       if (keys.length < PAGE_KEYS) return this.#pages;
       this.#low = successor(keys.at(-1)!);
-    } while (clockMs() < deadlineMs && this.heldBytes < roomBytes);
+    } while (clockMs() < deadlineMs);
     return null;
   }
 
   #add(keys: readonly Uint8Array[]): void {
     const bytes = keys.reduce((sum, key) => sum + sizeDelimited(key.length), 0);
     if (bytes === 0) return;
-    this.heldBytes += bytes;
-    if (this.heldBytes > this.#maxBytes) throw new ReadTooLargeError(this.heldBytes, this.#maxBytes);
+    this.#heldBytes += bytes;
+    if (this.#heldBytes > this.#maxBytes) throw new ReadTooLargeError(this.#heldBytes, this.#maxBytes);
+    this.#onGrowth(this.#heldBytes);
     const writer = new WireWriter(bytes);
     for (const key of keys) writer.delimited(KEYS_TAG, key);
     this.#pages.push(writer.buffer);

@@ -20,6 +20,7 @@ import { SLICE_MS, WorkQueue } from '@quorate/runtime';
 import { DomainError, type Done } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { Answers, NO_ROOM, Room } from '../answers.ts';
 import { recheck } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
@@ -52,8 +53,8 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
     afterPoll: (callback) => member.env.afterPoll(callback),
     scheduler: member.env.scheduler,
     sliceMs: SLICE_MS,
-    sharedBytes: member.limits.maxCallBytes / 8,
   });
+  const answers = new Answers(member);
   const open = new OpenCalls(member, leaderLoss);
 
   function grant(request: { ID: bigint; TTL: bigint }, call: UnaryCall, encodedBytes: number): void {
@@ -97,19 +98,23 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   }
 
   function replyWithKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
-    const begin = () => new KeyListing(member.store, request.ID, member.limits.maxCallBytes / 2);
+    const begin = () =>
+      new KeyListing(member.store, request.ID, member.limits.maxCallBytes / 2, room.onLarge);
     const check = (): void => {
       // A key that the caller may not read could be attached now, and gone by the time of the answer.
       const refusal = call.cancelled ? 'REQUEST_CANCELED' : member.ended ? 'SERVER_STOPPED' : recheck(call);
       if (refusal !== null) throw new DomainError(refusal);
     };
-    scans.admit(() =>
-      slicer.run(begin, check, (error, pages) => {
-        if (error !== null) fail(call, error);
-        else if (!member.lessor.exists(request.ID)) call.reply(timeToLiveOf(request, null));
-        else replyParts(call, [timeToLiveOf(request, view), ...pages!]);
-      }),
-    );
+    const answer = (error: Error | null, pages: Uint8Array[] | null): void => {
+      if (error === NO_ROOM) return;
+      if (error !== null) fail(call, error);
+      else if (!member.lessor.exists(request.ID)) call.reply(timeToLiveOf(request, null));
+      else replyParts(call, [timeToLiveOf(request, view), ...pages!]);
+      room.release();
+    };
+    const list = (): void => scans.admit(() => slicer.run(begin, check, answer));
+    const room = new Room(answers, call, list);
+    list();
   }
 
   /** The response without keys. An unknown lease is reported as TTL -1, not as an error (sem-098). */
