@@ -30,6 +30,7 @@ export function normalizeUrl(target: string): string {
 
 /** Resolves empty segments, `.` and `..`. Clients whose base URL ends in a slash ask for `//health`. */
 export function cleanPath(path: string): string {
+  if (path.startsWith('/') && !/\/[/.]/.test(path)) return path;
   const kept: string[] = [];
   for (const segment of path.split('/')) {
     if (segment === '..') kept.pop();

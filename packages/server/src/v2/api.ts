@@ -30,7 +30,7 @@ import { WatchHub } from './watch-hub.ts';
 /** `serve` gets the first group of the pattern. Methods are in the order of etcd's Allow header. */
 type Route = readonly [
   pattern: RegExp,
-  methods: string,
+  methods: readonly string[],
   serve: (exchange: Exchange, name: string, query: string) => Promise<void>,
 ];
 
@@ -46,6 +46,7 @@ const DENIALS: ReadonlySet<string> = new Set<Denial>([
 export class V2Api {
   readonly maxBodyBytes: number;
   readonly #member: ServedMember;
+  readonly #clusterId: string;
   readonly #hub: WatchHub;
   readonly #limits: BodyLimits;
   readonly #routes: readonly Route[];
@@ -63,6 +64,7 @@ export class V2Api {
     this.#calls = calls;
     this.#trustsCertificates = trustsCertificates;
     this.#member = member;
+    this.#clusterId = formatId(member.clusterId);
     this.#hub = new WatchHub(member);
     // Percent-encoding makes three characters of a byte.
     this.maxBodyBytes = 3 * Math.min(member.limits.maxRequestBytes, MAX_VALUE_BYTES);
@@ -89,23 +91,26 @@ export class V2Api {
   }
 
   async #route(exchange: Exchange, isForgeable: boolean): Promise<void> {
-    const [, encodedPath = '', search = ''] = /^([^?]*)(.*)$/s.exec(exchange.request.url ?? '')!;
-    const path = decodeURIComponent(encodedPath);
+    const { url = '' } = exchange.request;
+    const mark = url.indexOf('?');
+    const search = mark === -1 ? '' : url.slice(mark);
+    const encodedPath = mark === -1 ? url : url.slice(0, mark);
+    const path = encodedPath.includes('%') ? decodeURIComponent(encodedPath) : encodedPath;
     const clean = cleanPath(path);
     if (clean !== path)
       return exchange.send(301, { Location: clean.split('/').map(encodeURIComponent).join('/') + search });
     const route = this.#routes.find(([pattern]) => pattern.test(path));
     if (route === undefined) return exchange.sendPlainError(404, '404 page not found');
     const [pattern, methods, serve] = route;
-    if (!methods.split(',').includes(exchange.method))
-      return exchange.sendPlainError(405, 'Method Not Allowed', { Allow: methods });
+    if (!methods.includes(exchange.method))
+      return exchange.sendPlainError(405, 'Method Not Allowed', { Allow: methods.join() });
     if (isForgeable && exchange.method === 'POST')
       throw new HttpError(403, 'a POST from another origin needs that origin in --cors');
     const { isJoining, isStale, isStranded } = this.#member;
     const refusesKeys = ['GET', 'HEAD'].includes(exchange.method) ? isStale : isStranded;
     if (isJoining || (pattern === KEYS && refusesKeys))
       throw new HttpError(503, 'the member is still joining the cluster');
-    exchange.response.setHeader('X-Etcd-Cluster-Id', formatId(this.#member.clusterId));
+    exchange.response.setHeader('X-Etcd-Cluster-Id', this.#clusterId);
     try {
       await serve(exchange, pattern.exec(path)![1] ?? '', search.slice(1));
     } catch (error) {
@@ -140,15 +145,27 @@ function createRoutes(member: ServedMember, passwords: Passwords, hub: WatchHub,
   }
 
   return [
-    [KEYS, 'HEAD,GET,PUT,POST,DELETE', (exchange, path, query) => keys.serve(exchange, path, query)],
-    [/^\/v2\/members(?:\/(.*))?$/s, 'GET,POST,DELETE,PUT', members],
-    [/^\/v2\/machines$/, 'GET,HEAD', machines],
-    [/^\/v2\/stats\/(self|leader|store)$/, 'GET', statistics],
-    [/^\/v2\/auth\/enable$/, 'GET,PUT,DELETE', (exchange) => auth.enable(exchange)],
-    [/^\/v2\/auth\/users\/?$/, 'GET', (exchange) => auth.listUsers(exchange)],
-    [/^\/v2\/auth\/roles\/?$/, 'GET', (exchange) => auth.listRoles(exchange)],
-    [/^\/v2\/auth\/users\/(.+?)\/?$/s, 'GET,PUT,DELETE', (exchange, name) => auth.user(exchange, name)],
-    [/^\/v2\/auth\/roles\/(.+?)\/?$/s, 'GET,PUT,DELETE', (exchange, name) => auth.role(exchange, name)],
+    [
+      KEYS,
+      ['HEAD', 'GET', 'PUT', 'POST', 'DELETE'],
+      (exchange, path, query) => keys.serve(exchange, path, query),
+    ],
+    [/^\/v2\/members(?:\/(.*))?$/s, ['GET', 'POST', 'DELETE', 'PUT'], members],
+    [/^\/v2\/machines$/, ['GET', 'HEAD'], machines],
+    [/^\/v2\/stats\/(self|leader|store)$/, ['GET'], statistics],
+    [/^\/v2\/auth\/enable$/, ['GET', 'PUT', 'DELETE'], (exchange) => auth.enable(exchange)],
+    [/^\/v2\/auth\/users\/?$/, ['GET'], (exchange) => auth.listUsers(exchange)],
+    [/^\/v2\/auth\/roles\/?$/, ['GET'], (exchange) => auth.listRoles(exchange)],
+    [
+      /^\/v2\/auth\/users\/(.+?)\/?$/s,
+      ['GET', 'PUT', 'DELETE'],
+      (exchange, name) => auth.user(exchange, name),
+    ],
+    [
+      /^\/v2\/auth\/roles\/(.+?)\/?$/s,
+      ['GET', 'PUT', 'DELETE'],
+      (exchange, name) => auth.role(exchange, name),
+    ],
   ];
 }
 

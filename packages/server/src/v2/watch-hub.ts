@@ -47,7 +47,9 @@ export class WatchHub {
     this.#bounds = readBounds(member.store);
     member.onApplied(({ events }) => {
       // Every v2 change writes the index last.
-      if (INDEX_KEY.equals(events.at(-1)!.key)) this.#advance();
+      if (!INDEX_KEY.equals(events.at(-1)!.key)) return;
+      // If nobody waits, events are read only to count the nodes that expire.
+      this.#advance(this.size > 0 || events.some(({ type }) => type === 'delete'));
     });
     member.onStoreReplaced(() => this.#advance());
   }
@@ -107,7 +109,7 @@ export class WatchHub {
     this.#endAll();
   }
 
-  #advance(): void {
+  #advance(readsEvents = true): void {
     if (this.#member.ended) return;
     const seen = this.#bounds.index;
     const forgotten = this.#bounds.oldest;
@@ -117,6 +119,7 @@ export class WatchHub {
     // The index of a restored cluster begins anew if a v3 client deletes its key before the first v2 write.
     if (newest < seen) this.#events.clear();
     if (seen + 1 < oldest || newest < seen) this.#endAll();
+    if (!readsEvents) return;
     for (let index = Math.max(seen + 1, oldest); index <= newest; index++) {
       const event = this.#eventAt(index);
       if (event === null) continue;

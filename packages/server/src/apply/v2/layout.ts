@@ -45,11 +45,11 @@ export interface KeyReader {
 const ROOT: StoredNode = { dir: true, modifiedIndex: 0, createdIndex: 0 };
 
 export function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+  return Buffer.prototype.toString.call(bytes);
 }
 
 export function isValidPath(path: string): boolean {
-  return Buffer.byteLength(path) <= MAX_PATH_BYTES && PATH.test(path);
+  return (3 * path.length <= MAX_PATH_BYTES || Buffer.byteLength(path) <= MAX_PATH_BYTES) && PATH.test(path);
 }
 
 export function parentOf(path: string): string {
@@ -97,6 +97,22 @@ export function dueKeys(nowMs: number): { readonly key: Buffer; readonly end: Bu
 
 export function encodeNode({ value, dir, expiration, modifiedIndex, createdIndex }: StoredNode): Buffer {
   return Buffer.from(JSON.stringify({ value, dir, expiration, modifiedIndex, createdIndex }));
+}
+
+/** What `encodeNode` gives for a file without a TTL, unless its value has a rare control character. */
+const PLAIN_FILE =
+  /^\{"value":"[ !#-[\]-\uffff]*(?:\\["\\nrt][ !#-[\]-\uffff]*)*","modifiedIndex":[1-9]\d{0,14},"createdIndex":[1-9]\d{0,14}\}$/;
+/** The pattern needs memory for each escape. */
+const MAX_PLAIN_FILE_BYTES = 16 * 1024;
+
+/**
+ * A plain file is stored with the fields that a response gives after its key, so it needs no decoding.
+ * @returns those fields and the closing brace, or null for any other row
+ */
+export function fieldsOfPlainFile(row: Uint8Array): string | null {
+  if (row.length > MAX_PLAIN_FILE_BYTES) return null;
+  const text = textOf(row);
+  return PLAIN_FILE.test(text) ? text.slice(1) : null;
 }
 
 /** @returns null for a row that is not a node, which then counts as absent */

@@ -114,6 +114,7 @@ export function toJson(value: unknown): string {
 
 /** Escapes what Go escapes, for scripts that compare text. */
 export function escapeLikeGo(json: string): string {
+  if (!/[<>&\u2028\u2029]/.test(json)) return json;
   return json
     .replaceAll('<', '\\u003c')
     .replaceAll('>', '\\u003e')

@@ -10,6 +10,10 @@ const MAX_PARAMETERS = 256;
 /** The same as for leases. */
 const MAX_TTL_SEC = 9_000_000_000;
 
+/** The first value of each parameter. Looking a name up here is far cheaper than in `URLSearchParams`. */
+type Form = ReadonlyMap<string, string>;
+const NO_PARAMETERS: Form = new Map();
+
 export interface KeyRequest {
   readonly action: WriteAction | 'get' | 'wait';
   readonly path: string;
@@ -84,7 +88,8 @@ function actionOf(method: string, prevExist: boolean | null, compares: boolean):
   return prevExist ? 'update' : 'set';
 }
 
-function parseForm(encoded: string): URLSearchParams {
+function parseForm(encoded: string): Form {
+  if (encoded === '') return NO_PARAMETERS;
   if (encoded.includes(';')) throw new KeyError('BAD_FORM', 'invalid semicolon separator in query');
   const badEscape = /%(?![0-9a-f]{2})[^&]{0,2}/i.exec(encoded)?.[0];
   if (badEscape !== undefined)
@@ -92,18 +97,24 @@ function parseForm(encoded: string): URLSearchParams {
   if (encoded.split('&', MAX_PARAMETERS + 1).length > MAX_PARAMETERS)
     throw new KeyError('BAD_FORM', 'too many parameters');
   // Node would drop a leading `?`, and garble unescaped UTF-8 beside an escaped byte that is not UTF-8.
-  return new URLSearchParams(`&${encoded.replaceAll(/\P{ASCII}+/gu, encodeURIComponent)}`);
+  const pairs = new URLSearchParams(`&${encoded.replaceAll(/\P{ASCII}+/gu, encodeURIComponent)}`);
+  const form = new Map<string, string>();
+  for (const [name, value] of pairs) form.getOrInsert(name, value);
+  return form;
 }
 
-function unsigned(form: URLSearchParams, name: string, error: 'BAD_INDEX' | 'BAD_TTL'): bigint {
-  const text = form.get(name) ?? '0';
+function unsigned(form: Form, name: string, error: 'BAD_INDEX' | 'BAD_TTL'): bigint {
+  const text = form.get(name);
+  if (text === undefined) return 0n;
   if (/^\d{1,64}$/.test(text) && BigInt(text) < 2n ** 64n) return BigInt(text);
   throw new KeyError(error, `invalid value for "${name}"`);
 }
 
-function flag(form: URLSearchParams, name: string, quote = '"'): boolean {
+function flag(form: Form, name: string, quote = '"'): boolean {
+  const text = form.get(name);
+  if (text === undefined) return false;
   try {
-    return parseBool(form.get(name) ?? 'false');
+    return parseBool(text);
   } catch {
     throw new KeyError('BAD_FIELD', `invalid value for ${quote}${name}${quote}`);
   }

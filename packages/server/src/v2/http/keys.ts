@@ -58,6 +58,7 @@ export class KeysEndpoint {
   readonly #scheduler: WorkQueue;
   /** All watchers of an event share its bytes. */
   readonly #lines = new WeakMap<V2Event, EventLine>();
+  #known: { readonly appliedIndex: number; readonly index: number } | null = null;
 
   constructor(member: ServedMember, guard: Guard, hub: WatchHub, stats: Stats) {
     this.#member = member;
@@ -188,7 +189,7 @@ export class KeysEndpoint {
     // Nothing is awaited until the read has begun: permissions, index and nodes are those of one moment.
     this.#guard.check(identity, need);
     const store = storeOf(this.#member);
-    const { index } = readBounds(store);
+    const index = this.#currentIndex();
     const node = findNode(store, path);
     if (attempt === 1) this.#stats.count('get', !('error' in node));
     if ('error' in node) throw new KeyError(node.error, node.cause, index);
@@ -263,6 +264,15 @@ export class KeysEndpoint {
     }
     if (!this.#lines.has(event)) this.#lines.set(event, lineOf(event));
     return this.#lines.get(event);
+  }
+
+  /** Reading the index costs more than reading a key, and it changes only when an entry is applied. */
+  #currentIndex(): number {
+    const store = storeOf(this.#member);
+    const { appliedIndex } = store;
+    if (this.#known?.appliedIndex !== appliedIndex)
+      this.#known = { appliedIndex, index: readBounds(store).index };
+    return this.#known.index;
   }
 
   #headers(index: number): Headers {

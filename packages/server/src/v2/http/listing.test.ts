@@ -1,7 +1,8 @@
 import { CompactedError, memoryBackend, openStore } from '@quorate/mvcc';
 import { expect, test } from 'vitest';
-import { nodeKey } from '../../apply/v2/layout.ts';
-import { readDirectory, restartIfOvertaken } from './listing.ts';
+import { decodeNode, encodeNode, nodeKey, viewOf } from '../../apply/v2/layout.ts';
+import { toJson } from './exchange.ts';
+import { listingText, readDirectory, restartIfOvertaken } from './listing.ts';
 
 /** A store whose reads yield at every chance, and a way to write `/dir` anew. */
 function directory() {
@@ -37,4 +38,32 @@ test('a listing that long outlasts a compaction fails or starts again, rather th
   writeAndCompact();
   await expect(listing.then(({ length }) => length)).rejects.toThrow(CompactedError);
   expect(await restarted).toHaveLength(1_000);
+});
+
+test('a listing gives each row as its decoded node would be given, whoever wrote it', () => {
+  const indexes = { modifiedIndex: 7, createdIndex: 5 };
+  const values = ['', 'plain', '{"a":"b\\\\"}\n', '<é😀\u2028>', '\0\b\x7f', '\ud800', '"'.repeat(20_000)];
+  const rows = [
+    ...values.map((value) => encodeNode({ value, ...indexes })),
+    encodeNode({ value: 'v', expiration: '1970-01-01T00:00:09.000Z', ...indexes }),
+    ...[
+      '{"value":"a","key":"/forged","value":"b","modifiedIndex":7,"createdIndex":5}',
+      '{"value":"\\u0041\\/","modifiedIndex":7,"createdIndex":5}',
+      '{"value":"a\\","modifiedIndex":7,"createdIndex":5}',
+      '{"value":"a\n","modifiedIndex":7,"createdIndex":5}',
+      '{"value":"a","modifiedIndex":0,"createdIndex":5}',
+      '{"value":"a","modifiedIndex":9999999999999999,"createdIndex":5}',
+      '{"value":"a","modifiedIndex":7,"createdIndex":5}\n}',
+    ].map((text) => Buffer.from(text)),
+  ];
+  const pathOf = (at: number) => `/dir/"${100 + at}`;
+  const records = rows.map((value, at) => ({ key: nodeKey(pathOf(at)), value }));
+  const nodes = rows.flatMap((row, at) => {
+    const node = decodeNode(row);
+    return node === null ? [] : [viewOf(pathOf(at), node, 0)];
+  });
+  const text = listingText({ path: '/dir', node: { dir: true, ...indexes }, records, nowMs: 0 });
+  const node = { key: '/dir', dir: true, nodes, ...indexes };
+  expect(nodes).toHaveLength(10);
+  expect([...text].join('')).toBe(`${toJson({ action: 'get', node })}\n`);
 });

@@ -9,6 +9,7 @@ import {
 } from '@quorate/mvcc';
 import {
   decodeNode,
+  fieldsOfPlainFile,
   nodeKey,
   parentOf,
   pathOfKey,
@@ -75,10 +76,10 @@ interface OpenNode {
 
 /** The body of the response. An empty piece is a pause. */
 export function* listingText(listing: Listing): Generator<string, void> {
-  const children = yield* groupByParent(listing);
+  const children = listing.node.dir ? yield* groupByParent(listing) : null;
   const stack: OpenNode[] = [];
   const open = (path: string, node: StoredNode): string => {
-    const rest = (node.dir && children.get(path)?.sort(byName).reverse()) || [];
+    const rest = (node.dir && children?.get(path)?.sort(byName(path)).reverse()) || [];
     stack.push({ node, rest, hasChildren: false });
     return openingOf(path, node, listing.nowMs);
   };
@@ -87,9 +88,13 @@ export function* listingText(listing: Listing): Generator<string, void> {
     const child = parent.rest.pop();
     if (child === undefined) text += closingOf(stack.pop()!);
     else {
-      const node = decodeNode(child.record.value);
-      if (node === null) continue;
-      text += (parent.hasChildren ? ',' : ',"nodes":[') + open(child.path, node);
+      const row = child.record.value;
+      const separator = parent.hasChildren ? ',' : ',"nodes":[';
+      const fields = fieldsOfPlainFile(row);
+      const node = fields === null ? decodeNode(row) : null;
+      if (fields !== null) text += `${separator}{"key":${JSON.stringify(child.path)},${fields}`;
+      else if (node !== null) text += separator + open(child.path, node);
+      else continue;
       parent.hasChildren = true;
     }
     if (text.length >= PIECE_CHARACTERS) {
@@ -119,22 +124,29 @@ function closingOf({ node: { modifiedIndex, createdIndex }, hasChildren }: OpenN
 function* groupByParent({ path: top, records }: Listing): Generator<string, Map<string, Child[]>> {
   const children = new Map<string, Child[]>();
   let count = 0;
+  let parent: string | null = null;
+  let siblings: Child[] = [];
   for (const record of records) {
     if (++count % RECORDS_PER_PIECE === 0) yield '';
     const { key } = record;
     const path = pathOfKey(key);
     if (path === null || path === top || path.includes('/_', top.length)) continue;
-    const parent = parentOf(path);
-    const siblings = children.get(parent);
-    if (siblings === undefined) children.set(parent, [{ path, key, record }]);
-    else siblings.push({ path, key, record });
+    const above = parentOf(path);
+    // Most records have the parent of the one before, and comparing is cheaper than hashing.
+    if (above !== parent) siblings = children.getOrInsert(above, []);
+    parent = above;
+    siblings.push({ path, key, record });
   }
   return children;
 }
 
 /** Byte order without the closing slash, which would put `a-b` before `a`. */
-function byName({ key: a }: Child, { key: b }: Child): number {
-  const length = Math.min(a.length, b.length) - 1;
-  for (let at = 0; at < length; at++) if (a[at] !== b[at]) return a[at]! - b[at]!;
-  return a.length - b.length;
+function byName(parent: string): (one: Child, other: Child) => number {
+  // Keys that are not valid UTF-8 may differ within what reads as the same parent.
+  const shared = parent.includes('\ufffd') ? 0 : nodeKey(parent).length;
+  return ({ key: a }, { key: b }) => {
+    const length = Math.min(a.length, b.length) - 1;
+    for (let at = shared; at < length; at++) if (a[at] !== b[at]) return a[at]! - b[at]!;
+    return a.length - b.length;
+  };
 }
