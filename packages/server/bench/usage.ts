@@ -3,9 +3,13 @@
  *
  *     node --conditions=@quorate/source packages/server/bench/usage.ts [KEYS]
  */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { type Store, StoreBusyError } from '@quorate/mvcc';
-import { benchStore, promised, VALUE } from '../../mvcc/bench/support.ts';
+import { promisify } from 'node:util';
+import { openStore, type Store, StoreBusyError } from '@quorate/mvcc';
 import { decodeEntry, encodeEntry } from '../src/apply/entry-codec.ts';
 import { NO_STAMP, Stamps } from '../src/apply/stamp.ts';
 import { SpaceFold } from '../src/member/space.ts';
@@ -16,6 +20,8 @@ const KEYS = Number(process.argv[2] ?? 1_000_000);
 const STRIDE = 7_919;
 const BATCH = 20_000;
 const FLAGS = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
+const VALUE = new Uint8Array(256).fill(0x61);
+const CLOCK = { monotonicMs: () => performance.now(), afterPoll: (run: () => void) => setImmediate(run) };
 const stamps = new Stamps();
 
 const keyOf = (n: number): Buffer =>
@@ -45,11 +51,12 @@ async function putBatch(store: Store, first: number, stride: number, isStamped: 
       if (!(error instanceof StoreBusyError)) throw error;
     }
   }
-  await promised((done) => store.flush(done));
+  await promisify(store.flush.bind(store))();
 }
 
 for (const [name, stride] of Object.entries({ 'in order': 1, scattered: STRIDE })) {
-  const store = benchStore();
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
+  const store = openStore({ storage: { directory }, ...CLOCK });
   const putUs: number[][] = [[], []];
   for (let first = 0; first < KEYS; first += BATCH) {
     const kind = (first / BATCH) % 2;
@@ -61,9 +68,10 @@ for (const [name, stride] of Object.entries({ 'in order': 1, scattered: STRIDE }
     new SpaceFold({ prefixLength: range.key.length, separator: SLASH, limit: 20 });
   const duMs: number[] = [];
   while (duMs.length < 5)
-    duMs.push((await cpuUs(() => promised((done) => store.foldHistory(range, begin, done)))) / 1_000);
+    duMs.push((await cpuUs(() => new Promise((done) => store.foldHistory(range, begin, done)))) / 1_000);
   console.log(
     `written ${name}: du ${Math.round(median(duMs))} ms; a put ${plain} us, with a stamp ${stamped} us`,
   );
   await store.close();
+  rmSync(directory, { recursive: true });
 }
