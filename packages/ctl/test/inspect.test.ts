@@ -55,6 +55,7 @@ describe('a member with users', () => {
     const flags = [
       '--quota-backend-bytes=8000000',
       '--bcrypt-cost=4',
+      '--auto-disarm=false',
       '--enable-v2',
       `--audit-log-file=${auditFile}`,
     ];
