@@ -144,6 +144,9 @@ importers:
       '@quorate/ctl':
         specifier: workspace:^
         version: link:../../packages/ctl
+      '@quorate/offline':
+        specifier: workspace:^
+        version: link:../../packages/offline
       '@quorate/proto':
         specifier: workspace:^
         version: link:../../packages/proto
@@ -267,9 +270,9 @@ importers:
         specifier: ^1.6.0
         version: 1.6.0(typescript@7.1.2)
     devDependencies:
-      '@quorate/server':
+      '@quorate/offline':
         specifier: workspace:^
-        version: link:../server
+        version: link:../offline
       '@quorate/wal':
         specifier: workspace:^
         version: link:../wal
@@ -298,6 +301,30 @@ importers:
       lmdb:
         specifier: 3.5.12
         version: 3.5.12
+
+  packages/offline:
+    dependencies:
+      '@node-rs/crc32':
+        specifier: ^1.10.8
+        version: 1.10.8
+      '@quorate/bbolt':
+        specifier: workspace:^
+        version: link:../bbolt
+      '@quorate/mvcc':
+        specifier: workspace:^
+        version: link:../mvcc
+      '@quorate/proto':
+        specifier: workspace:^
+        version: link:../proto
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@quorate/server':
+        specifier: workspace:^
+        version: link:../server
+      '@quorate/wal':
+        specifier: workspace:^
+        version: link:../wal
 
   packages/proto:
     dependencies:

@@ -150,7 +150,7 @@ describe('from packed files', () => {
     for (const line of ['snapshot status saved.db', 'wal verify data'])
       await expect(run(project, 'node_modules/.bin/ctl', ...line.split(' '))).rejects.toMatchObject({
         code: 1,
-        stderr: expect.stringMatching(/^Error: .*install the package @quorate\/server/),
+        stderr: expect.stringMatching(/^Error: .*install the package @quorate\/offline/),
       });
   });
 });

@@ -99,7 +99,7 @@ beforeAll(() => {
   symlinkSync(join(ROOT, 'node_modules/@types/node'), join(project, 'node_modules/@types/node'));
 }, 300_000);
 
-/** `@quorate/server`, `@quorate/server/offline`, ... */
+/** `@quorate/server`, `@quorate/server/testing`, ... */
 const entriesOf = ({ name, exports }: Manifest): string[] =>
   Object.keys(exports)
     .filter((path) => typeof exports[path] === 'object')
@@ -165,9 +165,10 @@ describe.each(published)('%s, packed', (folder) => {
     expect(code.trimEnd().split('\n').length).toBeLessThanOrEqual(10);
     const file = join(project, 'example.js');
     if (language === 'ts') writeFileSync(file, stripTypeScriptTypes(code));
-    const needsServer = ['@quorate/client', '@quorate/ctl'].includes(source.name);
+    const needsServer = ['@quorate/client', '@quorate/ctl', '@quorate/offline'].includes(source.name);
+    const save = source.name === '@quorate/offline' ? 'quoratectl snapshot save backup.db' : '';
     const example = language === 'ts' ? `'${lowestNode(source.name)}' '${file}'` : code;
-    await runIsolated(`${needsServer ? START_MEMBER : ''}\n${example}`, {
+    await runIsolated(`${needsServer ? START_MEMBER : ''}\n${save}\n${example}`, {
       etcdctl: join(installed('@quorate/ctl'), 'bin/quoratectl.mjs'),
     });
   });

@@ -69,7 +69,15 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   'packages/grpc-server': ['@quorate/runtime'],
   'packages/proto': [],
   'packages/client': ['@quorate/proto'],
-  'packages/ctl': ['@quorate/client', '@quorate/proto', '@quorate/server'],
+  'packages/ctl': ['@quorate/client', '@quorate/proto', '@quorate/offline'],
+  'packages/offline': [
+    '@quorate/bbolt',
+    '@quorate/mvcc',
+    '@quorate/proto',
+    '@quorate/raft',
+    '@quorate/server',
+    '@quorate/wal',
+  ],
   'packages/server': [
     '@quorate/client',
     '@quorate/raft',
@@ -81,6 +89,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     '@quorate/grpc-server',
   ],
   'apps/quorate': [
+    '@quorate/offline',
     '@quorate/server',
     '@quorate/ctl',
     '@quorate/client',
@@ -149,7 +158,7 @@ const SERVER_LAYERS = {
   ],
   api: ['snapshot-file', 'services', 'diagnostics', 'http', 'threads'],
   features: ['v2', 'registry', 'backup'],
-  wiring: ['offline', 'wiring', 'server.ts', 'index.ts', 'testing.ts'],
+  wiring: ['wiring', 'server.ts', 'index.ts', 'internal.ts', 'testing.ts'],
 };
 
 describe('the layers of the server', () => {

@@ -5,7 +5,7 @@ export default {
   // Workers are loaded by URL, beside index.js.
   entry: {
     index: 'src/index.ts',
-    offline: 'src/offline/index.ts',
+    internal: 'src/internal.ts',
     'local-port': 'src/node/local-port.ts',
     pki: 'src/tls/pki.ts',
     testing: 'src/testing.ts',

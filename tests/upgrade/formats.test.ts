@@ -7,8 +7,8 @@ import { Readable } from 'node:stream';
 import { startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { run } from '../../packages/ctl/src/index.ts';
-import { copyFolder } from '../../packages/server/src/offline/copy.ts';
-import { hashFile } from '../../packages/server/src/offline/hash.ts';
+import { copyFolder } from '../../packages/offline/src/copy.ts';
+import { hashFile } from '../../packages/offline/src/hash.ts';
 import { DATA_FORMAT } from '../../packages/server/src/runtime/data-folder.ts';
 import { connectAsRoot, describeContents, FOLDERS } from './contents.ts';
 

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BoltFile, bytesSource, checkFile } from '@quorate/bbolt';
+import { hashFile } from '@quorate/offline';
 import { services as rpc, SnapshotRequest, SnapshotResponse } from '@quorate/proto';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { hashFile } from '../src/offline/index.ts';
 import { SnapshotDownload } from '../src/services/maintenance/snapshot-download.ts';
 import { SnapshotFiles } from '../src/services/maintenance/snapshot-files.ts';
 import { createServices } from '../src/services/services.ts';

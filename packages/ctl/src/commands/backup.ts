@@ -1,5 +1,5 @@
 /** backup list, verify, restore and keygen. They read the backup's files directly and need no server. */
-import type { BackupSource, RestoreTarget } from '@quorate/server/offline';
+import type { BackupSource, RestoreTarget } from '@quorate/offline';
 import { parseTimeMs } from '../at-time.ts';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';

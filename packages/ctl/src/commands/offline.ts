@@ -1,26 +1,26 @@
-/** Shared helpers for commands that work on files. They load `@quorate/server/offline` on demand. */
+/** Shared helpers for commands that work on files. They load `@quorate/offline` on demand. */
 import { createRequire } from 'node:module';
 import { getSystemErrorMap } from 'node:util';
-import type { ClusterPlan } from '@quorate/server/offline';
+import type { ClusterPlan } from '@quorate/offline';
 import type { CommandLine } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode, systemErrorText } from '../exit.ts';
 import { countOf } from '../output/display.ts';
 import { Progress } from '../output/terminal.ts';
 
-export type OfflineApi = typeof import('@quorate/server/offline');
+export type OfflineApi = typeof import('@quorate/offline');
 
-/** The server's package is optional, so that the command line alone stays small. */
+/** That package brings the whole server. It is optional, so that the command line alone stays small. */
 export async function loadOfflineApi(): Promise<OfflineApi> {
   try {
-    createRequire(import.meta.url).resolve('@quorate/server/offline');
+    createRequire(import.meta.url).resolve('@quorate/offline');
   } catch {
     throw new CommandError(
       ExitCode.ERROR,
-      'this command needs the offline tools: install the package @quorate/server beside @quorate/ctl, or the package quorate, which has both',
+      'this command needs the offline tools: install the package @quorate/offline beside @quorate/ctl, or the package quorate, which has both',
     );
   }
-  return import('@quorate/server/offline');
+  return import('@quorate/offline');
 }
 
 /** Runs `work` and converts its failures to command errors with etcdutl's exit codes. */

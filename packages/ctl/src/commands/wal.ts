@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { WalVerification } from '@quorate/server/offline';
+import type { WalVerification } from '@quorate/offline';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';

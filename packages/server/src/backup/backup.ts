@@ -5,7 +5,7 @@
  *     store ── snapshot-spool.ts, when retention.ts says ▶ snapshots ┴─▶ storage
  *
  * Members do not coordinate: each writes a stream of its own, whatever its role. A failing storage is retried
- * and reported, and never stops the member. `../offline/backup/` reads what is written here.
+ * and reported, and never stops the member. `@quorate/offline` reads what is written here.
  */
 
 import { isDeepStrictEqual } from 'node:util';

@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from '@quorate/client';
+import { parseInitialCluster, restoreSnapshot } from '@quorate/offline';
 import { freePorts } from '@quorate/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseInitialCluster, restoreSnapshot } from '../../src/offline/index.ts';
 import { type HttpServer, startHttpServer } from '../support/http-server.ts';
 import { loggingEnv, openPeer, until } from '../support/peer-networks.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { withSegments } from './scenarios.ts';
 
-vi.mock('../../src/offline/backup/replay.ts', async (original) => ({
+vi.mock('../../../offline/src/backup/replay.ts', async (original) => ({
   ...(await original<object>()),
   ReplayStore: class {
     constructor({ storage }: { storage: { directory: string } }) {

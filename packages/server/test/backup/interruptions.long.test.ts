@@ -1,7 +1,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
+import { listBackup } from '@quorate/offline';
 import { expect, test, vi } from 'vitest';
 import { listStreams } from '../../src/backup/catalog.ts';
-import { listBackup } from '../../src/offline/index.ts';
 import { eventually, Rig, stateOf } from './rig.ts';
 import { addSegments, DAY_MS, problems, revision, time, withSegments } from './scenarios.ts';
 

@@ -1,10 +1,9 @@
 import { memoryBackend } from '@quorate/mvcc';
+import { OFFLINE_ENV, ReplayStore, replayChain } from '@quorate/offline/testing';
 import { expect, test } from 'vitest';
 import { chainFrom } from '../../src/backup/catalog.ts';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
 import { DirectoryStorage } from '../../src/backup/node/directory-storage.ts';
-import { ReplayStore, replayChain } from '../../src/offline/backup/replay.ts';
-import { OFFLINE_ENV } from '../../src/offline/files.ts';
 import { eventually, stateOf } from './rig.ts';
 import { addSegments, copyToOtherMember, revision, time, withFork, withSegments } from './scenarios.ts';
 

@@ -6,6 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { openStore, type Store } from '@quorate/mvcc';
+import { type BackupRestoreOptions, type RestoreTarget, restoreBackup } from '@quorate/offline';
+import { OFFLINE_ENV } from '@quorate/offline/testing';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { Operation } from '../../src/apply/operations.ts';
 import { Backup } from '../../src/backup/backup.ts';
@@ -16,8 +18,6 @@ import type { BackupPolicy } from '../../src/config/backup.ts';
 import type { MemberConfig } from '../../src/config/member-config.ts';
 import type { Env } from '../../src/env.ts';
 import type { Member } from '../../src/member/member.ts';
-import { OFFLINE_ENV } from '../../src/offline/files.ts';
-import { type BackupRestoreOptions, type RestoreTarget, restoreBackup } from '../../src/offline/index.ts';
 import { runMember } from '../support/running-member.ts';
 
 const SPEED = 50;

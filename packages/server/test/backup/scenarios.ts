@@ -1,7 +1,7 @@
 /** Backups with a known history, and the points to restore them to. */
 import { cpSync, renameSync, rmSync } from 'node:fs';
+import { verifyBackup } from '@quorate/offline';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
-import { verifyBackup } from '../../src/offline/index.ts';
 import { Rig } from './rig.ts';
 
 export const DAY_MS = 24 * 60 * 60_000;

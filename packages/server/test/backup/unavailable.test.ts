@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { verifyBackup } from '@quorate/offline';
 import { expect, onTestFinished, test } from 'vitest';
-import { verifyBackup } from '../../src/offline/index.ts';
 import type { Rig } from './rig.ts';
 import { revision, withSegments } from './scenarios.ts';
 

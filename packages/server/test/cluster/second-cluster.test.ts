@@ -2,9 +2,9 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseInitialCluster, restoreSnapshot } from '@quorate/offline';
 import { freePorts } from '@quorate/testing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { parseInitialCluster, restoreSnapshot } from '../../src/offline/index.ts';
 import { writeBolt } from '../offline/etcd-files.ts';
 import { b64, call, type HttpServer, startHttpServer } from '../support/http-server.ts';
 

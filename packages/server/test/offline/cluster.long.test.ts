@@ -8,10 +8,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from '@quorate/client';
+import { parseInitialCluster, restoreSnapshot } from '@quorate/offline';
 import { services } from '@quorate/proto';
 import { Cluster } from '@quorate/testing';
 import { expect, test } from 'vitest';
-import { parseInitialCluster, restoreSnapshot } from '../../src/offline/index.ts';
 
 const CLUSTER_TOKEN = 'restored';
 

@@ -1,11 +1,11 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { copyFolder } from '@quorate/offline';
+import { makeFolder, type NewFolder } from '@quorate/offline/testing';
 import { nodeDisk } from '@quorate/wal';
 import { expect, onTestFinished, test } from 'vitest';
 import { initialCluster } from '../../src/cluster/bootstrap.ts';
-import { copyFolder } from '../../src/offline/index.ts';
-import { makeFolder, type NewFolder } from '../../src/offline/new-folder.ts';
 import { readIntent, writeIntent } from '../../src/snapshots/install-intent.ts';
 
 async function newSource(): Promise<NewFolder> {

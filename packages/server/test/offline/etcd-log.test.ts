@@ -10,10 +10,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { readEtcdLog, translateEntry } from '@quorate/offline/testing';
 import { LeaseGrantRequest, PutRequest } from '@quorate/proto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { translateEntry } from '../../src/offline/etcd-format/etcd-entries.ts';
-import { readEtcdLog } from '../../src/offline/etcd-format/etcd-wal.ts';
 import { block, entry, field, LogWriter, snapshot, state, union } from './etcd-files.ts';
 
 let folder: string;

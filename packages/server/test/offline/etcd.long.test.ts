@@ -8,6 +8,8 @@ import { copyFileSync, cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, connect, op, prefix } from '@quorate/client';
+import { migrateFromEtcd, type RestoreOptions, restoreSnapshot, snapshotStatus } from '@quorate/offline';
+import { withStore } from '@quorate/offline/testing';
 import {
   Cluster,
   findEtcd,
@@ -19,13 +21,6 @@ import {
   startQuorate,
 } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { withStore } from '../../src/offline/files.ts';
-import {
-  migrateFromEtcd,
-  type RestoreOptions,
-  restoreSnapshot,
-  snapshotStatus,
-} from '../../src/offline/index.ts';
 
 /** Each etcd release, with its client program and its offline tool. */
 const GENERATIONS = [

@@ -3,9 +3,9 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, compare, connect, op, prefix } from '@quorate/client';
+import { type RestoreOptions, restoreBackup, restoreSnapshot } from '@quorate/offline';
 import { freePorts } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { type RestoreOptions, restoreBackup, restoreSnapshot } from '../../src/offline/index.ts';
 import { ask, startHttpServer } from '../support/http-server.ts';
 
 const COMPACTED = { code: 'COMPACTED' };

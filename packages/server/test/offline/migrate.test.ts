@@ -5,6 +5,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type MigrateOptions, migrateFromEtcd } from '@quorate/offline';
+import { withStore } from '@quorate/offline/testing';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -14,8 +16,6 @@ import {
 } from '@quorate/proto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LEASES_TABLE, readLease } from '../../src/lease/lease.ts';
-import { withStore } from '../../src/offline/files.ts';
-import { type MigrateOptions, migrateFromEtcd } from '../../src/offline/index.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/snapshot-file/schema.ts';
 import { entry, field, LogWriter, type Rows, state, union, writeBolt } from './etcd-files.ts';
 

@@ -20,6 +20,15 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { openStore, runToEnd, type Store } from '@quorate/mvcc';
+import {
+  defragmentFolder,
+  hashFile,
+  OfflineError,
+  type RestoreOptions,
+  restoreSnapshot,
+  snapshotStatus,
+} from '@quorate/offline';
+import { fillFolder, makeFolder, withStore } from '@quorate/offline/testing';
 import { User } from '@quorate/proto';
 import { Random } from '@quorate/testing';
 import { nodeDisk } from '@quorate/wal';
@@ -28,16 +37,6 @@ import { AlarmKind, Alarms, encodeAlarmKey } from '../../src/apply/alarms.ts';
 import { initialCluster } from '../../src/cluster/bootstrap.ts';
 import { leaseRow } from '../../src/lease/lease.ts';
 import { nodeEnv } from '../../src/node/env.ts';
-import { withStore } from '../../src/offline/files.ts';
-import {
-  defragmentFolder,
-  hashFile,
-  OfflineError,
-  type RestoreOptions,
-  restoreSnapshot,
-  snapshotStatus,
-} from '../../src/offline/index.ts';
-import { fillFolder, makeFolder } from '../../src/offline/new-folder.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/snapshot-file/schema.ts';
 import { encodeFile, measureFile } from '../../src/snapshot-file/snapshot-encoder.ts';
 import { runMember } from '../support/running-member.ts';

@@ -13,13 +13,13 @@ import {
   WireError,
   WireReader,
 } from '@quorate/proto';
-import type { Operation } from '../../apply/operations.ts';
+import type { Operation } from '@quorate/server/internal';
 import {
   decodeCompactionRequest,
   decodeDeleteRangeRequest,
   decodePutRequest,
   decodeTxnRequest,
-} from '../../services/kv/requests.ts';
+} from '@quorate/server/internal';
 
 export type TranslatedEntry =
   | { readonly kind: 'operation'; readonly operation: Operation }

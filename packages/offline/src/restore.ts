@@ -3,7 +3,7 @@
  * another data folder.
  *
  * The cluster gets a new id; keys, revisions, leases, alarms and users come from the snapshot. Clients may
- * have seen later revisions, so the new cluster skips those (`../apply/revision-jump.ts`).
+ * have seen later revisions, so the new cluster skips those (`../../server/src/apply/revision-jump.ts`).
  */
 import { statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -15,11 +15,15 @@ import {
   type SnapshotInfo,
   type StoreBuilder,
 } from '@quorate/mvcc';
-import { ALARMS_TABLE, Alarms, encodeAlarmKey } from '../apply/alarms.ts';
-import { StateHash } from '../apply/state-hash.ts';
-import { AuthStore } from '../auth/auth-store.ts';
-import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
-import { STORE_FOLDER } from '../runtime/data-folder.ts';
+import {
+  ALARMS_TABLE,
+  Alarms,
+  AuthStore,
+  BOOTSTRAP_TERM,
+  encodeAlarmKey,
+  STORE_FOLDER,
+  StateHash,
+} from '@quorate/server/internal';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
 import { copyState } from './copy-state.ts';
 import { badSource, OfflineError } from './errors.ts';

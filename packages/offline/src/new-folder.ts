@@ -10,9 +10,7 @@ import { existsSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from
 import { dirname } from 'node:path';
 import type { SnapshotInfo, StoreBuilder } from '@quorate/mvcc';
 import { EMPTY_CONF } from '@quorate/raft';
-import { nodeDisk } from '@quorate/wal';
-import type { InitialCluster } from '../cluster/bootstrap.ts';
-import { unstartedMember, writeInitialMembers } from '../membership/members.ts';
+import type { InitialCluster } from '@quorate/server/internal';
 import {
   createEmptyFile,
   type DataFolder,
@@ -21,10 +19,13 @@ import {
   FILES_OF_OPENING,
   openDataFolder,
   RESTORE_MARKER,
-} from '../runtime/data-folder.ts';
+  unstartedMember,
+  writeInitialMembers,
+  writeLog,
+} from '@quorate/server/internal';
+import { nodeDisk } from '@quorate/wal';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
-import { writeLog } from './new-log.ts';
 
 /** Formatting a report costs a tenth as much as loading a record. */
 const RECORDS_PER_REPORT = 100;

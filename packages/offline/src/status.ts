@@ -2,8 +2,7 @@
 import { checkFile } from '@quorate/bbolt';
 import { BufferedCrc, KeySet } from '@quorate/mvcc';
 import { WireReader } from '@quorate/proto';
-import { recordOfRow } from '../snapshot-file/records.ts';
-import { Bucket, decodeRevisionKey, MetaKey } from '../snapshot-file/schema.ts';
+import { Bucket, decodeRevisionKey, MetaKey, recordOfRow } from '@quorate/server/internal';
 import { badSource } from './errors.ts';
 import { withEtcdDatabase } from './etcd-format/etcd-database.ts';
 

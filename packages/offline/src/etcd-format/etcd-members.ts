@@ -5,8 +5,8 @@
  *     change         an entry of type 1: protobuf { type 2, member id 3 }. A promotion is an addition.
  */
 import { WireError, WireReader } from '@quorate/proto';
-import { Bucket } from '../../snapshot-file/schema.ts';
-import type { MemberIdentity } from '../../transport/owner.ts';
+import type { MemberIdentity } from '@quorate/server/internal';
+import { Bucket } from '@quorate/server/internal';
 import { badSource } from '../errors.ts';
 import type { EtcdDatabase } from './etcd-database.ts';
 import type { EtcdLog } from './etcd-wal.ts';

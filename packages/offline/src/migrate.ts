@@ -12,15 +12,17 @@
 
 import { statSync } from 'node:fs';
 import { type Store, StoreBusyError } from '@quorate/mvcc';
-import { Alarms } from '../apply/alarms.ts';
-import { Applier } from '../apply/applier.ts';
-import type { Operation } from '../apply/operations.ts';
-import { AuthStore } from '../auth/auth-store.ts';
-import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
-import { completion } from '../errors.ts';
-import { Lessor } from '../lease/lessor.ts';
-import { Members } from '../membership/members.ts';
-import { NO_FAILPOINTS } from '../runtime/failpoints.ts';
+import type { Operation } from '@quorate/server/internal';
+import {
+  Alarms,
+  Applier,
+  AuthStore,
+  BOOTSTRAP_TERM,
+  completion,
+  Lessor,
+  Members,
+  NO_FAILPOINTS,
+} from '@quorate/server/internal';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
 import { badSource } from './errors.ts';
 import type { EtcdDatabase } from './etcd-format/etcd-database.ts';

@@ -5,16 +5,23 @@
 import { promisify } from 'node:util';
 import { MvccStore, type WriteTransaction } from '@quorate/mvcc';
 import { ConfChangeError, changeConf, decodeConfChange, EMPTY_CONF, type Entry } from '@quorate/raft';
-import { Alarms } from '../../apply/alarms.ts';
-import { Applier, type ReplicatedState } from '../../apply/applier.ts';
-import { ApplyLoop } from '../../apply/apply-loop.ts';
-import { StateHash } from '../../apply/state-hash.ts';
-import { AuthStore } from '../../auth/auth-store.ts';
-import { type Chain, chainFrom, listStream } from '../../backup/catalog.ts';
-import { BackupFileError, readChunks, readSegment } from '../../backup/format.ts';
-import type { BackupStorage } from '../../backup/storage.ts';
-import { Lessor } from '../../lease/lessor.ts';
-import { Members } from '../../membership/members.ts';
+import type { BackupStorage } from '@quorate/server/internal';
+import {
+  Alarms,
+  Applier,
+  ApplyLoop,
+  AuthStore,
+  BackupFileError,
+  type Chain,
+  chainFrom,
+  Lessor,
+  listStream,
+  Members,
+  type ReplicatedState,
+  readChunks,
+  readSegment,
+  StateHash,
+} from '@quorate/server/internal';
 import { OfflineError } from '../errors.ts';
 import { OFFLINE_ENV } from '../files.ts';
 import type { ReplayLimit } from './plan.ts';

@@ -1,9 +1,16 @@
 /** Opens a backup for the commands that read it. They never write to it. */
-import { listStream, listStreams, STREAM_NAME, type Stream } from '../../backup/catalog.ts';
-import { storageOpener } from '../../backup/start.ts';
-import type { BackupStorage } from '../../backup/storage.ts';
-import { namingUnreadable } from '../../backup/unreadable.ts';
-import { LOCATION_SYNTAX, parseLocation } from '../../config/backup-location.ts';
+
+import type { BackupStorage } from '@quorate/server/internal';
+import {
+  LOCATION_SYNTAX,
+  listStream,
+  listStreams,
+  namingUnreadable,
+  parseLocation,
+  STREAM_NAME,
+  type Stream,
+  storageOpener,
+} from '@quorate/server/internal';
 import { OfflineError } from '../errors.ts';
 import { decrypting } from './keys.ts';
 

@@ -1,9 +1,18 @@
 /** `backup list` and `backup verify`. */
-import { chainFrom, listStream, type Stream, totalBytes } from '../../backup/catalog.ts';
-import { findFork } from '../../backup/fork.ts';
-import { BackupFileError, type Point, readChunks, readSegment } from '../../backup/format.ts';
-import type { BackupStorage } from '../../backup/storage.ts';
-import { UnreadableFileError } from '../../backup/unreadable.ts';
+
+import type { BackupStorage } from '@quorate/server/internal';
+import {
+  BackupFileError,
+  chainFrom,
+  findFork,
+  listStream,
+  type Point,
+  readChunks,
+  readSegment,
+  type Stream,
+  totalBytes,
+  UnreadableFileError,
+} from '@quorate/server/internal';
 import { type BackupSource, openSource } from './source.ts';
 
 /** A stretch of history in which every state can be restored. */

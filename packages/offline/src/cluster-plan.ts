@@ -2,12 +2,16 @@
 
 import { createHash } from 'node:crypto';
 import { ValueError } from '@quorate/proto/flags';
-import { BootstrapError, type InitialCluster, initialCluster } from '../cluster/bootstrap.ts';
-import { checkAdvertised } from '../cluster/peer-urls.ts';
-import type { InitialMember } from '../config/member-config.ts';
-import { parseUrls } from '../config/urls.ts';
-import { decodeId } from '../membership/ids.ts';
-import { firstAddress } from '../runtime/first-address.ts';
+import type { InitialMember } from '@quorate/server/internal';
+import {
+  BootstrapError,
+  checkAdvertised,
+  decodeId,
+  firstAddress,
+  type InitialCluster,
+  initialCluster,
+  parseUrls,
+} from '@quorate/server/internal';
 import { OfflineError } from './errors.ts';
 
 export interface ClusterPlan {

@@ -2,10 +2,16 @@
 import { copyFile, open, readdir, realpath } from 'node:fs/promises';
 import { sep } from 'node:path';
 import { checkStoreFolder } from '@quorate/mvcc';
+import {
+  dataDirectoryOf,
+  decodeLogMetadata,
+  isLogMetadata,
+  readIntent,
+  walDirectoryOf,
+  writeFormat,
+  writeIntent,
+} from '@quorate/server/internal';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
-import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
-import { dataDirectoryOf, walDirectoryOf, writeFormat } from '../runtime/data-folder.ts';
-import { readIntent, writeIntent } from '../snapshots/install-intent.ts';
 import { OfflineError } from './errors.ts';
 import { lockFolder } from './files.ts';
 import { fillFolder, type NewFolder } from './new-folder.ts';

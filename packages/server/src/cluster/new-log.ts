@@ -2,9 +2,9 @@
 import type { SnapshotInfo } from '@quorate/mvcc';
 import { type ConfState, NONE } from '@quorate/raft';
 import { type Disk, openWalInline } from '@quorate/wal';
-import type { InitialCluster } from '../cluster/bootstrap.ts';
-import { encodeLogMetadata } from '../cluster/log-metadata.ts';
 import { completion } from '../errors.ts';
+import type { InitialCluster } from './bootstrap.ts';
+import { encodeLogMetadata } from './log-metadata.ts';
 
 /** Resolves when the log is durable and closed. @throws DiskError */
 export async function writeLog(

@@ -4,13 +4,19 @@
  */
 import { rmSync } from 'node:fs';
 import { mapSizeFor, type SnapshotInfo, type StoreBuilder } from '@quorate/mvcc';
-import { Alarms } from '../../apply/alarms.ts';
-import { type Chain, chainFrom, type Stream, totalBytes } from '../../backup/catalog.ts';
-import { BackupFileError, type Point } from '../../backup/format.ts';
-import type { BackupStorage } from '../../backup/storage.ts';
-import { UnreadableFileError } from '../../backup/unreadable.ts';
-import type { InitialCluster } from '../../cluster/bootstrap.ts';
-import { dataDirectoryOf, STORE_FOLDER } from '../../runtime/data-folder.ts';
+import type { BackupStorage, InitialCluster } from '@quorate/server/internal';
+import {
+  Alarms,
+  BackupFileError,
+  type Chain,
+  chainFrom,
+  dataDirectoryOf,
+  type Point,
+  STORE_FOLDER,
+  type Stream,
+  totalBytes,
+  UnreadableFileError,
+} from '@quorate/server/internal';
 import { mixedId, planCluster } from '../cluster-plan.ts';
 import { copyState } from '../copy-state.ts';
 import { OfflineError } from '../errors.ts';

@@ -5,8 +5,9 @@
  * logs of a majority. So among the folders of a majority, the one that would win an election has them all:
  * that whose last entry has the highest term, and then the highest index (Raft thesis §3.6.1).
  */
-import { formatId } from '../membership/ids.ts';
-import type { MemberIdentity } from '../transport/owner.ts';
+
+import type { MemberIdentity } from '@quorate/server/internal';
+import { formatId } from '@quorate/server/internal';
 import { badSource, OfflineError } from './errors.ts';
 import { type EtcdDatabase, withEtcdDatabase } from './etcd-format/etcd-database.ts';
 import { identityOf, voterSetsOf } from './etcd-format/etcd-members.ts';

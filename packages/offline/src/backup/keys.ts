@@ -1,12 +1,12 @@
 /** Key files for encrypted backups, in the format of `age-keygen`. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { undecryptable, withCipher } from '../../backup/encryption.ts';
-import type { BackupStorage } from '../../backup/storage.ts';
+import type { BackupStorage } from '@quorate/server/internal';
+import { loadAge, undecryptable, withCipher } from '@quorate/server/internal';
 import { OfflineError } from '../errors.ts';
 
 /** Writes a new secret key, and never replaces a file. @returns the public key */
 export async function writeBackupKey(path: string): Promise<string> {
-  const age = await import('../../backup/node/age.ts');
+  const age = await loadAge();
   const identity = await age.newIdentity();
   const recipient = await age.identityToRecipient(identity);
   writeFileSync(path, `# public key: ${recipient}\n${identity}\n`, { flag: 'wx', mode: 0o600, flush: true });
@@ -24,7 +24,7 @@ export async function decrypting(
     });
   }
   const identities = keyFiles.flatMap(identitiesIn);
-  const { decrypterFor } = await import('../../backup/node/age.ts');
+  const { decrypterFor } = await loadAge();
   let decrypt: ReturnType<typeof decrypterFor>;
   try {
     decrypt = decrypterFor(identities);

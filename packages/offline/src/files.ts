@@ -9,20 +9,21 @@ import {
   type Store,
   type StoreBuilder,
 } from '@quorate/mvcc';
-import { DiskError, lockShared as lockFileShared, nodeDisk } from '@quorate/wal';
-import { completion } from '../errors.ts';
-import { nodeEnv } from '../node/env.ts';
 import {
+  completion,
   type DataFolder,
   DataFolderError,
   dataDirectoryOf,
+  type Env,
+  nodeEnv,
   openDataFolder,
   STORE_FOLDER,
-} from '../runtime/data-folder.ts';
+} from '@quorate/server/internal';
+import { DiskError, lockShared as lockFileShared, nodeDisk } from '@quorate/wal';
 import { badSource, OfflineError } from './errors.ts';
 
 /** The real clock and timers, with a logger that discards everything. */
-export const OFFLINE_ENV = nodeEnv({ log() {} });
+export const OFFLINE_ENV: Env = nodeEnv({ log() {} });
 
 /** Returns null if nothing is at `path`. Unlike `existsSync`, it throws when permission is denied. */
 export function statOrNull(path: string): Stats | null {

@@ -9,21 +9,21 @@ import { createHash } from 'node:crypto';
 import { BoltError, BoltFile, type BoltFileHandle, openFile } from '@quorate/bbolt';
 import { GAPS_TABLE, type StoreBuilder } from '@quorate/mvcc';
 import { DecodeError, Role, User, WireError } from '@quorate/proto';
-import { ALARMS_TABLE } from '../../apply/alarms.ts';
-import { isMemoryRefusal } from '../../errors.ts';
-import { LEASES_TABLE } from '../../lease/lease.ts';
-import { copyLimits } from '../../snapshot-file/limit-buckets.ts';
-import { recordOfRow } from '../../snapshot-file/records.ts';
 import {
+  ALARMS_TABLE,
   alarmFromRow,
   Bucket,
+  copyLimits,
   decodeCounter,
   decodeRevisionKey,
+  isMemoryRefusal,
+  LEASES_TABLE,
   leaseFromRow,
   MetaKey,
   type Row,
+  recordOfRow,
   VERBATIM_TABLES,
-} from '../../snapshot-file/schema.ts';
+} from '@quorate/server/internal';
 import { badSource, OfflineError } from '../errors.ts';
 import { statOrNull } from '../files.ts';
 

@@ -1,8 +1,17 @@
 /** Turns "this revision" or "this time" into a place in the log, and finds the chains that lead there. */
-import { type Chain, chainFrom, type Stream } from '../../backup/catalog.ts';
-import { beforeFork, findFork, isSameEntry, readableEntries } from '../../backup/fork.ts';
-import { BackupFileError, readSegment } from '../../backup/format.ts';
-import type { BackupStorage } from '../../backup/storage.ts';
+
+import type { BackupStorage } from '@quorate/server/internal';
+import {
+  BackupFileError,
+  beforeFork,
+  type Chain,
+  chainFrom,
+  findFork,
+  isSameEntry,
+  readableEntries,
+  readSegment,
+  type Stream,
+} from '@quorate/server/internal';
 import { OfflineError } from '../errors.ts';
 import { rangesOf } from './inspect.ts';
 

@@ -1,10 +1,10 @@
 /**
- * `@quorate/server/offline`: tools for the files of a stopped member, or of a stopped etcd. A folder is
+ * `@quorate/offline`: tools for the files of a stopped member, or of a stopped etcd. A folder is
  * locked while a tool works on it, and is refused if a server is using it.
  */
 
+export { Pki } from '@quorate/server/internal';
 export { DiskError, describeVerification, dumpWal, verifyWal, type WalVerification } from '@quorate/wal';
-export { Pki } from '../tls/pki.ts';
 export { type BackupRange, type BackupVerification, listBackup, verifyBackup } from './backup/inspect.ts';
 export { writeBackupKey } from './backup/keys.ts';
 export type { RestoreTarget } from './backup/plan.ts';
