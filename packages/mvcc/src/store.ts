@@ -340,7 +340,7 @@ export class MvccStore implements Store {
         this.#scan({ revision }, begin, done, caller, attempt + 1);
       else done(error, result);
     };
-    this.#slicer.run(() => (unfinished = begin()), check, onEnd);
+    this.#slicer.run(() => (unfinished = begin()), check, onEnd, caller?.user);
     if (unfinished !== null) pin = view.pins.pin(unfinished.oldestRevision);
   }
 

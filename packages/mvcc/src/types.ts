@@ -126,6 +126,8 @@ export interface RangeResult {
 /** Whoever waits for a read. */
 export interface Cancellable {
   readonly cancelled: boolean;
+  /** Long reads take turns by this. Those without one count as those of a single user. */
+  readonly user?: string | undefined;
 }
 
 /** A range to read, in key order. */

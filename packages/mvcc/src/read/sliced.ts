@@ -28,11 +28,13 @@ export class Slicer {
   /**
    * @param check called before each slice; throws to cancel the work, as when the store was closed
    * @param done called exactly once, synchronously if one slice is enough
+   * @param owner see `WorkQueue.add`
    */
   run<T>(
     begin: () => SlicedWork<T>,
     check: () => void,
     done: (error: Error | null, result: T | null) => void,
+    owner?: unknown,
   ): void {
     const { sliceMs, monotonicMs } = this.#options;
     let work: SlicedWork<T> | null = null;
@@ -47,7 +49,7 @@ export class Slicer {
         done(error as Error, null);
         return;
       }
-      if (result === null) this.#waiting.add(slice);
+      if (result === null) this.#waiting.add(slice, owner);
       else done(null, result);
     };
     slice(this.#waiting.firstSlice * sliceMs);

@@ -35,6 +35,8 @@ const MAX_OWED_MS = 8;
 const MIN_SHARE = 0.5;
 /** A slice may end this early, as one does that has filled a socket's buffer. */
 const SHORT_SLICE_MS = 0.5;
+/** The loop counts as shared for so long after two different users have called. */
+const SHARED_MS = 1_000;
 
 export class Scheduler {
   readonly #loop: TurnClock;
@@ -49,6 +51,8 @@ export class Scheduler {
   #countedMs = 0;
   /** The time of the queues of requests. It adds up over short turns, which spares each a callback. */
   #requestsMs = 0;
+  #lastUser: string | null = null;
+  #sharedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(loop: TurnClock) {
     this.#loop = loop;
@@ -62,6 +66,18 @@ export class Scheduler {
   /** Whether the queues of requests have used up the time that they have together. */
   get isTurnFull(): boolean {
     return this.#requestsMs >= MAX_REQUESTS_MS;
+  }
+
+  /** Whether several users have called lately. Their latency then counts for more than one's throughput. */
+  get isShared(): boolean {
+    return this.#lastUser !== null && this.#loop.monotonicMs() < this.#sharedUntilMs;
+  }
+
+  /** Notes whose call begins. */
+  noteUser(user: string): void {
+    if (user === this.#lastUser) return;
+    if (this.#lastUser !== null) this.#sharedUntilMs = this.#loop.monotonicMs() + SHARED_MS;
+    this.#lastUser = user;
   }
 
   /** Works like the loop's `afterPoll`. Long jobs give way to the callback. */

@@ -139,3 +139,19 @@ test('a task that throws does not stop the others', () => {
   expect(turns).toThrow('broken');
   expect(turns()).toEqual(['a']);
 });
+
+test('while several users call, long work leaves the foreground after one step', () => {
+  const clock = withScheduler(loop);
+  const firstTurn = (): string => {
+    names = '';
+    new WorkQueue(clock, 'scans').run(stepsOf('a', 5), () => {});
+    return turns()[0]!;
+  };
+  clock.scheduler.noteUser('ann');
+  expect(firstTurn()).toBe('aa');
+  clock.scheduler.noteUser('bob');
+  expect(firstTurn()).toBe('a');
+  nowMs += 2_000;
+  clock.scheduler.noteUser('bob');
+  expect(firstTurn()).toBe('aa');
+});

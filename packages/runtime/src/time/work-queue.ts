@@ -12,7 +12,10 @@ export type Steps<Result> = Generator<void, Result, void>;
 /** Short work is a function, which counts as a single step. */
 type Task = Steps<void> | (() => void);
 
-/** In a crowded queue, new work begins with this part of a slice, which is enough for a small read. */
+/**
+ * In a crowded queue or a shared loop, new work begins with this part of a slice, which is enough for a small
+ * read.
+ */
 const CROWDED_SLICE = 0.05;
 
 export class WorkQueue {
@@ -39,7 +42,9 @@ export class WorkQueue {
 
   /** The part of a slice that new work may take at once, before it joins the queue. */
   get firstSlice(): number {
-    return this.#tasks.size < SHARES[this.#kind].slices ? 1 : CROWDED_SLICE;
+    const isCrowded =
+      this.#tasks.size >= SHARES[this.#kind].slices || this.#clock.scheduler?.isShared === true;
+    return isCrowded ? CROWDED_SLICE : 1;
   }
 
   /**

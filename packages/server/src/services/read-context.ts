@@ -19,7 +19,7 @@ type Fail = (error: Error, result: null) => void;
 
 /** Runs `read` when it is its turn, `unlessGone` by then. */
 export function whenAdmitted(context: ReadContext, fail: Fail, read: () => void): void {
-  context.scans.admit(() => unlessGone(context, fail, read));
+  context.scans.admit(() => unlessGone(context, fail, read), context.call.user);
 }
 
 /** Runs `read`, unless the caller has gone or the member has ended. */

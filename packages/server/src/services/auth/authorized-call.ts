@@ -16,6 +16,9 @@ export class AuthorizedCall<Inner extends CallContext> implements CallContext {
     this.isProposed = false;
   }
 
+  get user(): string | undefined {
+    return this.caller?.user;
+  }
   get path(): string {
     return this.inner.path;
   }

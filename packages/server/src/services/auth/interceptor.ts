@@ -67,6 +67,8 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
     access: Access | null,
     hasWaited = false,
   ): void {
+    // The member's own registry calls under the empty name, and is no user.
+    if (caller?.user) member.env.scheduler?.noteUser(caller.user);
     const allowance = member.throttle.allowanceOf(caller);
     if (allowance !== null && !hasWaited && !allowance.tryTake(request.length))
       runInTurn(request, call, caller!, allowance);

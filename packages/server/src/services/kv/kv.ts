@@ -44,6 +44,7 @@ import { confirmReadFor } from '../confirm-read.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
 import { withAnswerLimit } from './answer-size.ts';
+import { proposeFairly } from './large-writes.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
 import {
@@ -106,7 +107,7 @@ export function kvHandlers(member: ServedMember, header: ResponseHeader): Route[
     respond: Respond<Kind>,
     room?: Room,
   ): void {
-    proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
+    proposeFairly(member, call, operation, encodedBytes, (error, outcome) => {
       if (error !== null) failIn(room, call, error);
       else if (outcome?.kind !== kind) throw new Error('an operation gave an outcome of another kind');
       else respond(call, outcome as Extract<Outcome, { kind: Kind }>, room);
@@ -167,7 +168,7 @@ export function kvHandlers(member: ServedMember, header: ResponseHeader): Route[
     else if (operation.serializable && member.isStale) refuse(call, 'MEMBER_JOINING');
     else if (operation.serializable) {
       const queue = operation.rangeEnd.length === 0 ? localGets : scans;
-      queue.admit(() => readRange(reader, operation, call));
+      queue.admit(() => readRange(reader, operation, call), ownerOf(call));
     } else {
       const group = operation.rangeEnd.length === 0 ? waiting.add(operation.key) : null;
       confirmReadFor(member, call, encodedBytes, (error) => {
@@ -317,7 +318,7 @@ function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[], onSent
 /** A get of one key is too cheap to be worth queueing, and so overtakes lists. */
 function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
   if (operation.rangeEnd.length === 0) readRange(reader, operation, call);
-  else reader.scans.admit(() => readRange(reader, operation, call));
+  else reader.scans.admit(() => readRange(reader, operation, call), ownerOf(call));
 }
 
 /**
@@ -449,5 +450,6 @@ function answerInSlices(
       room?.release();
     },
     check,
+    ownerOf(call),
   );
 }
