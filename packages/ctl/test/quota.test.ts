@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, connect, prefix } from '@quorate/client';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { etcdctl, etcdutl, ours } from './harness.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-quota-'));
@@ -60,7 +60,8 @@ beforeAll(async () => {
   await admin.auth.grantPermission('slow', 'readwrite', prefix('_v2/'));
   await admin.auth.grantPermission('slow', 'readwrite', prefix('/quorate/'));
   await admin.auth.enable();
-  await output('quota set noisy/ --max-bytes 2MB --max-keys 100');
+  // A new cluster refuses this until it has agreed on its feature level.
+  await vi.waitFor(() => output('quota set noisy/ --max-bytes 2MB --max-keys 100'), { timeout: 30_000 });
   await output('limit set noisy --max-leases 1 --max-watches 1');
   await clients.noisy.lease.grant(3_600);
 });
