@@ -12,7 +12,6 @@ export { KeySet } from './key-set.ts';
 export { LinkedList } from './linked-list.ts';
 export type { CompactionProgress, WriteCounts } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
-export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';
 export { heldBytesOf } from './read/stored-record.ts';
 export { GAPS_TABLE, gapRow, type RevisionGaps } from './revision-gaps.ts';
 export { checkStoreFolder } from './scrub.ts';

@@ -6,7 +6,6 @@
  */
 
 import type { StreamCall, StreamListener, UnaryCall } from '@quorate/grpc-server';
-import { Slicer } from '@quorate/mvcc';
 import {
   LeaseGrantRequest,
   type LeaseTimeToLiveRequest,
@@ -16,12 +15,12 @@ import {
   sizeBigintField,
   sizeDelimited,
 } from '@quorate/proto';
-import { SLICE_MS, WorkQueue } from '@quorate/runtime';
+import { WorkQueue } from '@quorate/runtime';
 import { DomainError, type Done } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { ServedMember } from '../../member/views.ts';
 import { Answers, NO_ROOM, Room } from '../answers.ts';
-import { recheck } from '../auth/authorized-call.ts';
+import { ownerOf, recheck } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
@@ -38,7 +37,7 @@ import {
 } from '../unary.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
 import { encodeLeaseResponse, KeepAliveCall, type Renew, STOPPED } from './keep-alive.ts';
-import { KeyListing } from './key-listing.ts';
+import { listKeys } from './key-listing.ts';
 
 const lease = services['etcdserverpb.Lease'];
 
@@ -48,12 +47,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   const leaderLoss = new LeaderLossMonitor(member);
   const leader = new LeaseForwarder(member);
   const scans = new WorkQueue(member.env, 'reads');
-  const slicer = new Slicer({
-    monotonicMs: () => member.env.monotonicMs(),
-    afterPoll: (callback) => member.env.afterPoll(callback),
-    scheduler: member.env.scheduler,
-    sliceMs: SLICE_MS,
-  });
+  const listings = new WorkQueue(member.env, 'scans');
   const answers = new Answers(member);
   const open = new OpenCalls(member, leaderLoss);
 
@@ -98,8 +92,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   }
 
   function replyWithKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
-    const begin = () =>
-      new KeyListing(member.store, request.ID, member.limits.maxCallBytes / 2, room.onLarge);
+    const begin = () => listKeys(member.store, request.ID, member.limits.maxCallBytes / 2, room.onLarge);
     const check = (): void => {
       // A key that the caller may not read could be attached now, and gone by the time of the answer.
       const refusal = call.cancelled ? 'REQUEST_CANCELED' : member.ended ? 'SERVER_STOPPED' : recheck(call);
@@ -112,7 +105,8 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       else replyParts(call, [timeToLiveOf(request, view), ...pages!]);
       room.release();
     };
-    const list = (): void => scans.admit(() => slicer.run(begin, check, answer));
+    const list = (): void =>
+      scans.admit(() => listings.run(begin(), answer, check, ownerOf(call)), ownerOf(call));
     const room = new Room(answers, call, list);
     list();
   }
