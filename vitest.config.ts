@@ -45,7 +45,6 @@ const SLOW = [
   'packages/server/test/http/waiting-requests.test.ts',
   'packages/server/test/offline/migrate.test.ts',
   'packages/server/test/services/large-outcomes.test.ts',
-  'packages/server/test/services/response-throttle.test.ts',
   'packages/server/test/start-failure.test.ts',
   'packages/server/test/tls/listeners.test.ts',
   'packages/server/test/transport/reconnects.test.ts',

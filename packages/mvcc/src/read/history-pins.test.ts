@@ -21,8 +21,8 @@ class World extends Harness {
   /** The next turn of a read that is held back. */
   #heldTurns: (() => void)[] = [];
 
-  constructor() {
-    super(LIMITS);
+  constructor(sliceMs = 0) {
+    super({ ...LIMITS, sliceMs });
     this.write(KEYS);
     this.settle();
   }
@@ -54,10 +54,12 @@ class World extends Harness {
 
   /** Lets the read look at the store and the clock. */
   wakeRead(): void {
-    const turns = this.#heldTurns;
-    this.hold(() => {
-      for (const turn of turns) turn();
-    });
+    const held = this.#heldTurns;
+    for (const turn of held) turn();
+    const asked = this.turns.splice(0);
+    this.#heldTurns = asked.filter((turn) => held.includes(turn));
+    this.turns.push(...asked.filter((turn) => !held.includes(turn)));
+    this.settle();
   }
 
   /** Lets the read, and all that follows from it, run to the end. */
@@ -111,13 +113,15 @@ describe('a read that a compaction overtakes', () => {
   });
 
   test('does not delay a snapshot', () => {
-    const { world, read } = overtaken();
+    // Only the read takes time, so the snapshot needs few turns of the queue that the two share.
+    const world = new World(1);
+    const read = vi.fn();
+    const filter = () => ++world.nowMs > 0;
+    world.hold(() => world.store.range({ ...ALL, filter }, read));
+    world.overtake();
     const opened = vi.fn();
-    // With a clock that runs backwards, the snapshot needs no further turn of the queue that is held back.
-    let { nowMs } = world;
-    vi.spyOn(world, 'nowMs', 'get').mockImplementation(() => (nowMs -= 0.001));
     world.store.openSnapshot(opened);
-    world.settle();
+    for (let turn = 0; turn < 1_000 && opened.mock.calls.length === 0; turn++) world.wakeRead();
     expect(read).not.toHaveBeenCalled();
     expect(opened).toHaveBeenCalledWith(null, expect.anything());
   });

@@ -108,7 +108,6 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
         await open.untilClosed(graceMs);
       }
       webSockets?.close();
-      gateway?.close();
       server.closeAllConnections();
       await app.close();
     },

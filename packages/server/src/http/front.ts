@@ -106,7 +106,7 @@ export function createHttpFront(
     const gateway = {
       handlers,
       env,
-      member,
+      memory: member.memory,
       scheduler: new WorkQueue(env, 'text'),
       maxMessageBytes,
       observer,

@@ -34,6 +34,8 @@ export interface LocalClientOptions {
   readonly peer: string;
   /** Aborts when the caller has gone. It cancels the calls under way, but not later ones, which clean up. */
   readonly callerGone?: AbortSignal;
+  /** While it returns true, large answers wait, as with `UnaryCall.isBackedUp`. */
+  readonly isBackedUp?: () => boolean;
 }
 
 interface Method<Request, Response> {
@@ -136,7 +138,7 @@ export class LocalClient implements RecipeClient {
     { timeoutMs = CALL_TIMEOUT_MS, signal, until = () => true }: CallOptions<Response> = {},
   ): Promise<Response> {
     throwIfAborted(signal);
-    const { handlers, env, metadata, peer, callerGone } = this.#options;
+    const { handlers, env, metadata, peer, callerGone, isBackedUp } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<Response>();
     const cancelListeners: ((reason: 'cancelled') => void)[] = [];
     let hasEnded = false;
@@ -153,6 +155,9 @@ export class LocalClient implements RecipeClient {
       deadlineMs: env.monotonicMs() + timeoutMs,
       cancelled: false,
       queuedBytes: 0,
+      get isBackedUp() {
+        return isBackedUp?.() === true;
+      },
       onCancel: (listener) => (call.cancelled ? listener('cancelled') : void cancelListeners.push(listener)),
       write(bytes) {
         const response = method.response.decode(bytes);

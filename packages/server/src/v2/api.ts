@@ -11,7 +11,6 @@ import type { Denial } from '../auth/authorize.ts';
 import type { Passwords } from '../auth/passwords.ts';
 import { DomainError } from '../errors.ts';
 import { cleanPath } from '../http/clean-path.ts';
-import { ByteBudget } from '../http/gateway/body.ts';
 import type { ServedMember } from '../member/views.ts';
 import { formatId } from '../membership/ids.ts';
 import type { ObservedCalls } from '../services/activity/observed-calls.ts';
@@ -68,7 +67,7 @@ export class V2Api {
     this.#hub = new WatchHub(member);
     // Percent-encoding makes three characters of a byte.
     this.maxBodyBytes = 3 * Math.min(member.limits.maxRequestBytes, MAX_VALUE_BYTES);
-    this.#limits = { env: member.env, maxBytes: this.maxBodyBytes, budget: new ByteBudget() };
+    this.#limits = { env: member.env, maxBytes: this.maxBodyBytes, memory: member.memory };
     this.#routes = createRoutes(member, passwords, this.#hub, new Stats(member, this.#hub, traffic));
   }
 

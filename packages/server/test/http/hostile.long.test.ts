@@ -1,7 +1,6 @@
 /** On hostile requests, the server answers 4xx or closes the connection, and keeps serving other clients. */
 import * as fc from 'fast-check';
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { ByteBudget } from '../../src/http/gateway/body.ts';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ask, b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
 
 let http: HttpServer;
@@ -277,14 +276,14 @@ describe('case-66 WebSockets', () => {
 
   test('pings take no room', async () => {
     const socket = await open();
-    const take = vi.spyOn(ByteBudget.prototype, 'take');
-    onTestFinished(() => take.mockRestore());
-    for (let count = 0; count < 300; count++) {
+    const { http_requests } = http.server.member.memory;
+    await expect.poll(() => http_requests.heldBytes, { timeout: 60_000 }).toBe(0);
+    for (let count = 0; count < 700; count++) {
       socket.received = '';
       socket.send(ping);
       await socket.until(({ received }) => received.length >= 3);
     }
-    expect(take).not.toHaveBeenCalled();
+    expect(http_requests.heldBytes).toBe(0);
     socket.send(message(32, 0));
     await socket.until(({ received }) => received.includes('"error":{"code":3'));
   });

@@ -1,10 +1,9 @@
-/** Small requests with large answers, outside the JSON gateway. */
+/** Small HTTP requests with large answers. */
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, constants } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { DomainError } from '../../src/errors.ts';
-import { ResponseMemoryLimiter } from '../../src/http/gateway/memory-limiter.ts';
 import { ask, b64, call, type HttpServer, startHttpServer } from '../support/http-server.ts';
 
 /** Each piece of an answer would end inside a surrogate pair sooner or later. */
@@ -28,63 +27,53 @@ afterEach(async () => {
   await http.stop();
 });
 
-test.each([
-  ['PUT', '/v2/keys/k?prevValue=x', 412, `"cause":"[x != ${ESCAPED}]","index":4}\n`],
-  ['DELETE', '/v2/keys/k', 200, `"value":"${ESCAPED}","modifiedIndex":4,"createdIndex":4}}\n`],
-  ['GET', '/keys?key=k', 200, `{"keys":[{"key":"k","value":"${VALUE}","revision":2}]}\n`],
-])('%s %s has an answer that counts as held memory', async (method, path, status, ending) => {
-  const hold = vi.spyOn(ResponseMemoryLimiter.prototype, 'hold');
-  const stream = session.request({ ':method': method, ':path': path }, { endStream: true });
-  const [headers] = await once(stream, 'response');
-  expect(headers).toMatchObject({ ':status': status, 'content-type': 'application/json' });
-  expect((await text(stream)).endsWith(ending)).toBe(true);
-  expect(hold).toHaveBeenCalledOnce();
-  expect(hold.mock.calls[0]![0]).toBeGreaterThan(VALUE.length);
-});
-
-/** Lets one unread answer to a listing fill its limiter. */
-async function fillWithUnread(method: string, path: string, body = ''): Promise<void> {
-  const { hold } = ResponseMemoryLimiter.prototype;
-  vi.spyOn(ResponseMemoryLimiter.prototype, 'hold').mockImplementationOnce(function (
-    this: ResponseMemoryLimiter,
-  ) {
-    // The transport may take all of so short an answer, which would release it.
-    return { ...hold.call(this, 64 * 1024 * 1024, () => {}), release() {} };
-  });
-  const stream = session.request({ ':method': method, ':path': path }, { endStream: false });
-  await once(stream.on('error', () => {}).end(body), 'response');
+/** Other clients have left so much unread that nothing more fits. Returns what they do when they read it. */
+function fillWithUnread(): () => void {
+  const { http_responses } = http.server.member.memory;
+  let unreadBytes = http_responses.maxBytes;
+  http_responses.include(() => unreadBytes);
+  return () => {
+    unreadBytes = 0;
+  };
 }
 
+const PATIENCE = { timeout: 60_000 };
+const waiters = () =>
+  Object.values(http.server.member.memory).reduce((sum, each) => sum + each.waiterCount, 0);
 const LIST = JSON.stringify({ key: b64('a'), range_end: b64('z'), serializable: true });
 
-test('a v2 key is read while a slow reader holds up the listings', async () => {
-  await fillWithUnread('GET', '/v2/keys/');
-  expect((await ask(http.port, '/v2/keys/k')).body).toContain(ESCAPED);
+test.each([
+  ['PUT', '/v2/keys/k?prevValue=x', '', 412, `"cause":"[x != ${ESCAPED}]"`],
+  ['DELETE', '/v2/keys/k', '', 200, `"value":"${ESCAPED}"`],
+  ['GET', '/v2/keys/', '', 200, `"value":"${ESCAPED}"`],
+  ['GET', '/keys?key=k', '', 200, `{"keys":[{"key":"k","value":"${VALUE}","revision":2}]}\n`],
+  ['POST', '/v3/kv/range', LIST, 200, b64(VALUE)],
+  ['POST', '/v3/kv/put', JSON.stringify({ key: b64('k'), prev_kv: true }), 200, b64(VALUE)],
+])('%s %s waits for slow readers, while small requests pass', async (method, path, body, status, part) => {
+  const read = fillWithUnread();
+  const stream = session.request({ ':method': method, ':path': path }, { endStream: false }).end(body);
+  await vi.waitUntil(() => waiters() === 1, PATIENCE);
+  expect((await ask(http.port, { method: 'PUT', path: '/v2/keys/leader?value=a' })).status).toBe(201);
+  expect((await ask(http.port, '/v2/keys/leader')).status).toBe(200);
+  expect((await call(http.port, 'kv/range', { key: b64('leader') })).status).toBe(200);
+  expect(waiters()).toBe(1);
+  read();
+  const [headers] = await once(stream, 'response');
+  expect(headers).toMatchObject({ ':status': status, 'content-type': 'application/json' });
+  expect((await text(stream)).includes(part)).toBe(true);
+  await vi.waitUntil(() => http.server.member.memory.http_responses.heldBytes === 0, PATIENCE);
 });
 
 test.each([
   ['GET', '/v2/keys/', ''],
+  ['GET', '/keys?key=k', ''],
   ['POST', '/v3/kv/range', LIST],
-  ['POST', '/v3/election/leader', JSON.stringify({ name: b64('e') })],
-])('%s %s waits behind a slow reader, until its own client goes', async (method, path, body) => {
-  await call(http.port, 'lease/grant', { ID: 1, TTL: 60 });
-  await call(http.port, 'kv/put', { key: b64('e/1'), value: b64(VALUE), lease: 1 });
-  await fillWithUnread(method, path, body);
-  const enter = vi.spyOn(ResponseMemoryLimiter.prototype, 'enter');
-  const withdraw = vi.spyOn(ResponseMemoryLimiter.prototype, 'withdraw');
+])('%s %s waits no longer than its own client', async (method, path, body) => {
+  fillWithUnread();
   const stream = session.request({ ':method': method, ':path': path }, { endStream: false }).end(body);
-  await vi.waitFor(() => expect(enter).toHaveBeenCalled(), 10_000);
+  await vi.waitUntil(() => waiters() === 1, PATIENCE);
   stream.on('error', () => {}).close(constants.NGHTTP2_CANCEL);
-  await vi.waitFor(() => expect(withdraw).toHaveReturnedWith(true), 10_000);
-});
-
-test('the keys of a lease wait for their own turn, and not behind a slow reader of ranges', async () => {
-  await call(http.port, 'lease/grant', { ID: 1, TTL: 60 });
-  await fillWithUnread('POST', '/v3/kv/range', JSON.stringify({ key: b64('a'), range_end: b64('z') }));
-  const enter = vi.spyOn(ResponseMemoryLimiter.prototype, 'enter');
-  expect((await call(http.port, 'lease/timetolive', { ID: 1, keys: true })).status).toBe(200);
-  expect((await call(http.port, 'lease/leases', {})).status).toBe(200);
-  expect(enter).toHaveBeenCalledTimes(2);
+  await vi.waitUntil(() => waiters() === 0 && http.server.member.memory.reads.heldBytes === 0, PATIENCE);
 });
 
 test('a crowd that asks for the leader shares one wait for the quorum', async () => {
@@ -98,35 +87,6 @@ test('a crowd that asks for the leader shares one wait for the quorum', async ()
   const leader = () => text(session.request(request).end(JSON.stringify({ name: b64('e') })));
   for (const answer of await Promise.all(Array.from({ length: crowd }, leader)))
     expect(answer).toContain(b64('e/1'));
-});
-
-test('a recipe that reads waits for room', async () => {
-  const enter = vi.spyOn(ResponseMemoryLimiter.prototype, 'enter');
-  const leave = vi.spyOn(ResponseMemoryLimiter.prototype, 'leave');
-  await text(session.request({ ':path': '/keys?key=k' }));
-  for (const step of [enter, leave]) expect(step).toHaveBeenCalledOnce();
-});
-
-test('v2 writes do not wait for a client that does not read: its oldest answer is cut off', async () => {
-  const { hold } = ResponseMemoryLimiter.prototype;
-  // Each answer counts as 20 MiB, so that two exceed the limit.
-  vi.spyOn(ResponseMemoryLimiter.prototype, 'hold').mockImplementation(function (
-    this: ResponseMemoryLimiter,
-    _bytes,
-    disconnect,
-  ) {
-    return hold.call(this, 20 * 1024 * 1024, disconnect);
-  });
-  const unread = async () => {
-    const stream = session.request({ ':method': 'PUT', ':path': '/v2/keys/k?prevValue=x' }).end();
-    await once(stream, 'response');
-    return stream;
-  };
-  const olderCutOff = once(await unread(), 'error');
-  const newer = await unread();
-  expect((await ask(http.port, { method: 'PUT', path: '/v2/keys/leader?value=a' })).status).toBe(201);
-  expect(await text(newer)).toContain(ESCAPED);
-  expect(await olderCutOff).toMatchObject([{ code: 'ERR_HTTP2_STREAM_ERROR' }]);
 });
 
 test('v2 writes do not wait for others that wait for a quorum', async () => {

@@ -2,7 +2,8 @@ import { PassThrough } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
-import { BodyBuffer, ByteBudget, ObjectSplitter, readBody } from './body.ts';
+import { openAccounts } from '../../config/accounts.ts';
+import { BodyBuffer, ObjectSplitter, readBody } from './body.ts';
 
 const OBJECTS = [
   '{"a":"}\\"\\\\{","b":[1,{"x":"\\\\"}]}',
@@ -58,100 +59,72 @@ test('case-66 a body in chunks of one byte takes the room of its bytes, not of i
   expect(body.text()).toBe(text);
 });
 
-test('unfinished bodies share a room; one that finds none is refused and gives back what it had', async () => {
-  const budget = new ByteBudget();
-  const env = new SimEnv(1, 0);
-  const bodyBytes = 3_000_000;
-  const outcomes: (string | null)[] = [];
-  const bodies = Array.from({ length: 30 }, () => {
-    const body = Object.assign(new PassThrough({ highWaterMark: 2 * bodyBytes }), { headers: {} });
-    readBody(body as never, bodyBytes, budget, env as never, (problem) => outcomes.push(problem));
-    return body;
-  });
-  for (const body of bodies) body.write(Buffer.alloc(bodyBytes, 32));
-  await expect.poll(() => outcomes.length).toBe(30 - Math.floor((64 * 1024 * 1024) / bodyBytes));
-  expect(new Set(outcomes)).toEqual(new Set(['over-budget']));
-  for (const body of bodies) body.end();
-  await expect.poll(() => outcomes.length).toBe(30);
-  expect(budget.take(64 * 1024 * 1024)).toBe(true);
-});
-
 /** Requests that declare their length and share a budget. */
 function uploads() {
-  const budget = new ByteBudget();
   const env = new SimEnv(1, 0);
+  const memory = openAccounts(env, { maxRequestBytes: 1 });
+  let remotePort = 0;
   const outcomes: (string | number)[] = [];
   function upload(bytes: number, httpVersionMajor = 1): PassThrough {
     const headers = { 'content-length': String(bytes) };
-    const body = Object.assign(new PassThrough(), { headers, httpVersionMajor, socket: { writable: true } });
-    readBody(body as never, bytes, budget, env as never, (problem, text) =>
+    const body = Object.assign(new PassThrough(), {
+      headers,
+      httpVersionMajor,
+      socket: { writable: true, remoteAddress: '127.0.0.1', remotePort: ++remotePort },
+    });
+    readBody(body as never, bytes, memory, env as never, (problem, text) =>
       outcomes.push(problem ?? text.length),
     );
     return body;
   }
-  return { env, outcomes, upload };
+  return { env, outcomes, upload, memory };
 }
 
 test('a burst of large bodies takes turns, however long it lasts', async () => {
   const { env, outcomes, upload } = uploads();
-  const content = Buffer.alloc(3_000_000, 32);
-  const bodies = Array.from({ length: 40 }, () => upload(content.length));
-  for (const body of bodies) body.write(content);
-  for (const body of bodies) {
+  const part = Buffer.alloc(500_000, 32);
+  const partsLeft = new Map(Array.from({ length: 40 }, () => [upload(6 * part.length), 6]));
+  for (let step = 0; step < 100 && outcomes.length < partsLeft.size; step++) {
+    for (const [body, left] of partsLeft) {
+      if (!body.readableFlowing || left === 0) continue;
+      partsLeft.set(body, left - 1);
+      if (left > 1) body.write(part);
+      else body.end(part);
+    }
     await setImmediate();
-    env.advance(1_000);
-    body.end();
+    env.advance(900);
   }
-  await setImmediate();
-  env.advance(1_000);
-  await expect.poll(() => outcomes).toEqual(bodies.map(() => content.length));
+  expect(outcomes).toEqual(Array(partsLeft.size).fill(6 * part.length));
 });
 
-test('bodies that are declared and never sent delay large ones briefly, and small ones not at all', async () => {
+test('bodies that are declared and never sent delay others of their size for a while, and no small one', async () => {
   const { env, outcomes, upload } = uploads();
-  const silent = Array.from({ length: 100 }, () => upload(3_000_000));
-  for (const body of silent.slice(50)) body.destroy();
-  await expect.poll(() => outcomes.length).toBe(50);
-  for (const bytes of [100_000, 100]) upload(bytes).end(Buffer.alloc(bytes));
+  for (let count = 0; count < 30; count++) upload(3_000_000);
+  for (const bytes of [3_000_000, 100_000, 100]) upload(bytes).end(Buffer.alloc(bytes));
   await setImmediate();
-  expect(outcomes.slice(50)).toEqual([100]);
+  expect(outcomes).toEqual([100_000, 100]);
   env.advance(5_000);
   await setImmediate();
   env.advance(100);
-  await expect.poll(() => outcomes.slice(50)).toEqual([100, 100_000]);
+  expect(outcomes).toEqual([100_000, 100, 3_000_000]);
 });
 
-test.each([12, 100])('the claims of %i silent bodies are written off, and only once', async (count) => {
-  const { env, outcomes, upload } = uploads();
-  const silent = Array.from({ length: count }, () => upload(3_000_000));
-  env.advance(5_000);
-  upload(100_000).end(Buffer.alloc(100_000));
-  await setImmediate();
-  expect(outcomes).toEqual([100_000]);
-
-  for (const body of silent) body.destroy();
-  await setImmediate();
-  const burst = Array.from({ length: 20 }, () => upload(3_000_000));
-  expect(burst.filter((body) => body.readableFlowing)).toHaveLength(12);
-});
-
-test('only so many bodies wait; further ones count against the budget', async () => {
-  const { outcomes, upload } = uploads();
-  for (let count = 0; count < 12; count++) upload(3_000_000);
-  const content = Buffer.alloc(128 * 1024);
-  const [waiting, inBudget] = [256, 512];
-  for (let count = 0; count < waiting + inBudget + 4; count++) upload(3_000_000).write(content);
-  await setImmediate();
-  expect(outcomes).toEqual(Array(4).fill('over-budget'));
-});
-
-test('unfinished HTTP/2 bodies count against the budget, however long the queue is', async () => {
-  const { outcomes, upload } = uploads();
-  for (let count = 0; count < 20; count++) upload(3_000_000);
+test.each([1, 2])('unfinished bodies of HTTP/%i are bounded, and give their room back', async (version) => {
+  const { outcomes, upload, memory } = uploads();
   const content = Buffer.alloc(256 * 1024);
-  for (let count = 0; count < 260; count++) upload(3_000_000, 2).write(content);
+  const bodies = Array.from({ length: 600 }, () => upload(3_000_000, version));
+  for (const body of bodies) body.write(content);
   await setImmediate();
-  expect(outcomes).toEqual(Array(4).fill('over-budget'));
+  expect(new Set(outcomes)).toEqual(new Set(['over-budget']));
+  expect(memory.http_requests.heldBytes).toBeLessThan(memory.http_requests.maxBytes);
+  upload(10_000, version).end(Buffer.alloc(10_000));
+  await setImmediate();
+  expect(outcomes.at(-1)).toBe(10_000);
+  for (const body of bodies) body.destroy();
+  await setImmediate();
+  expect([memory.http_requests.heldBytes, memory.uploads.heldBytes, memory.uploads.waiterCount]).toEqual([
+    0, 0, 0,
+  ]);
 });
 
 test('a complete HTTP/2 body does not wait, since its request could be cancelled unnoticed', async () => {
@@ -183,10 +156,4 @@ test.each([
     splitter.feed(Buffer.from('}}'));
     expect(splitter.next()).toBe('{"create_request":{}}');
   }
-});
-
-test('a budget has room for the largest body, also above its usual size', () => {
-  const bytes = 100 * 1024 * 1024;
-  expect(new ByteBudget().take(bytes)).toBe(false);
-  expect(new ByteBudget(bytes).take(bytes)).toBe(true);
 });

@@ -1,10 +1,14 @@
 /** Reads request bodies: whole for single requests, one JSON object at a time for streams. */
+
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
+import { peerAddressOf } from '@quorate/grpc-server';
+import type { Budget, Reservation } from '@quorate/runtime';
+import type { Accounts } from '../../config/accounts.ts';
+import { CALL_BYTES } from '../../config/memory.ts';
 import type { Env } from '../../env.ts';
 import { JsonError, skipWhitespace } from '../json/syntax.ts';
-import { UploadQueue } from './upload-queue.ts';
 
 /** Time allowed for a body to arrive; the same as for a gRPC message. */
 export const BODY_TIMEOUT_MS = 600_000;
@@ -22,31 +26,12 @@ const MAX_PARTS = 1_024;
 
 export type BodyProblem = 'too-large' | 'timeout' | 'aborted' | 'over-budget' | 'invalid-utf8';
 
-/** Limit on all unfinished bodies together, so that many slow clients cannot exhaust memory. */
-const MAX_HELD_BYTES = 64 * 1024 * 1024;
+/** So much of a body has been read from its socket before anybody asks for it. */
+const READ_AHEAD_BYTES = 64 * 1024;
+/** A body that waits for its turn holds that much outside every account, so only this many may wait. */
+const MAX_WAITING_UPLOADS = 256;
 
-/** A memory budget shared by all connections. */
-export class ByteBudget {
-  readonly uploads = new UploadQueue();
-  readonly #maxBytes: number;
-  #heldBytes = 0;
-
-  /** @param maxBodyBytes the largest body, for which there must be room however large it is */
-  constructor(maxBodyBytes = 0) {
-    this.#maxBytes = Math.max(MAX_HELD_BYTES, maxBodyBytes);
-  }
-
-  /** Reserves `bytes`. Returns false, reserving nothing, if they do not fit. */
-  take(bytes: number): boolean {
-    if (this.#heldBytes + bytes > this.#maxBytes) return false;
-    this.#heldBytes += bytes;
-    return true;
-  }
-
-  release(bytes: number): void {
-    this.#heldBytes -= bytes;
-  }
-}
+export type BodyAccounts = Pick<Accounts, 'http_requests' | 'uploads'>;
 
 /** A buffer that grows by doubling. Keeping tiny chunks separately would cost far more than their size. */
 export class BodyBuffer {
@@ -93,7 +78,7 @@ export function isRefusedUnread({ headers }: IncomingMessage, maxBytes: number):
 export function readBody(
   request: IncomingMessage,
   maxBytes: number,
-  budget: ByteBudget,
+  memory: BodyAccounts,
   env: Env,
   done: (problem: BodyProblem | null, text: string) => void,
 ): void {
@@ -105,10 +90,10 @@ export function readBody(
   const body = new BodyBuffer();
   let droppedBytes = 0;
   let timer = env.setTimer(BODY_TIMEOUT_MS, () => finish('timeout'));
-  let heldBytes = 0;
+  let held: Reservation | null = null;
   const finish = (problem: BodyProblem | null): void => {
-    budget.release(heldBytes);
-    leaveQueue();
+    held?.release();
+    turn?.release();
     timer.cancel();
     request.off('data', onData);
     request.off('end', onEnd);
@@ -121,15 +106,16 @@ export function readBody(
   const onData = (part: Buffer): void => {
     if (droppedBytes > 0 || body.length + part.length > maxBytes) {
       droppedBytes += part.length;
-      budget.release(heldBytes);
-      heldBytes = 0;
+      held?.release();
       body.clear();
       if (droppedBytes > MAX_DROPPED_BYTES) finish('too-large');
-    } else if (!budget.take(part.length)) finish('over-budget');
-    else {
-      heldBytes += part.length;
-      body.add(part);
-    }
+    } else if (hasRoomFor(body.length + part.length)) body.add(part);
+    else finish('over-budget');
+  };
+  const hasRoomFor = (bytes: number): boolean => {
+    if (bytes < CALL_BYTES) return true;
+    held ??= memory.http_requests.open(peerAddressOf(request.socket));
+    return held.tryResize(bytes);
   };
   const enteredMs = env.monotonicMs();
   let waitedMs = 0;
@@ -149,9 +135,44 @@ export function readBody(
   const onClose = (): void => finish('aborted');
   // HTTP/2 never waits: a stream's window would fill our memory outside the budget, not the kernel's.
   const claimedBytes = request.httpVersionMajor === 2 ? 0 : Math.min(declared, maxBytes);
-  const leaveQueue = budget.uploads.enter(claimedBytes, env, read);
+  const turn = readInTurn(memory.uploads, request, claimedBytes, read);
   request.on('end', onEnd);
   request.on('close', onClose);
+}
+
+/**
+ * Lets large bodies begin in turn. Read side by side, a burst of them would fill their account before one has
+ * ended. A declared length is only a claim, so it gets nobody refused, and a body that stalls goes on without it.
+ */
+function readInTurn(
+  uploads: Budget,
+  request: IncomingMessage,
+  bytes: number,
+  read: () => void,
+): Reservation | null {
+  if (!(bytes > READ_AHEAD_BYTES) || uploads.waiterCount >= MAX_WAITING_UPLOADS) {
+    read();
+    return null;
+  }
+  const peer = peerAddressOf(request.socket);
+  const turn = uploads.open(peer);
+  const granted = (): void => {
+    let sinceBytes = 0;
+    const endTurn = (): void => void request.off('data', onData);
+    // A trickle does not count as progress, or it could keep its turn for minutes.
+    const onData = ({ length }: Buffer): void => {
+      sinceBytes += length;
+      if (sinceBytes < READ_AHEAD_BYTES || turn.bytes === 0) return;
+      sinceBytes = 0;
+      turn.progressed();
+      turn.stalled(endTurn);
+    };
+    turn.stalled(endTurn);
+    read();
+    request.on('data', onData);
+  };
+  if (turn.resizeOrWait(bytes, { peer, granted })) granted();
+  return turn;
 }
 
 /** Splits a byte stream into JSON objects. Tracks only brackets and strings; `decodeJson` validates. */

@@ -15,28 +15,18 @@ import {
   Status,
   type UnaryHandler,
 } from '@quorate/grpc-server';
-import {
-  type MessageSchema,
-  type MethodDescriptor,
-  messageTooLargeText,
-  schemaOf,
-  services,
-} from '@quorate/proto';
-import type { WorkQueue } from '@quorate/runtime';
+import { type MessageSchema, type MethodDescriptor, messageTooLargeText, schemaOf } from '@quorate/proto';
+import type { Budget, Reservation, WorkQueue } from '@quorate/runtime';
+import type { Accounts } from '../../config/accounts.ts';
 import type { Env } from '../../env.ts';
-import type { ServedMember } from '../../member/views.ts';
-import { checkCall } from '../../services/guard.ts';
-import { fail, refuse } from '../../services/unary.ts';
 import { ChunkQueue } from '../chunk-queue.ts';
-import { decodeJson, type Fields } from '../json/decode.ts';
+import { decodeJson } from '../json/decode.ts';
 import { encodingOf, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
 import { endAfterRequest } from '../pipelining.ts';
-import { type BodyProblem, ByteBudget, MAX_DROPPED_BYTES, readBody } from './body.ts';
+import { type BodyProblem, MAX_DROPPED_BYTES, readBody } from './body.ts';
 import type { CallOptions } from './call.ts';
-import { type BufferedResponse, ResponseMemoryLimiter } from './memory-limiter.ts';
 import { HeaderError, headersOf } from './metadata.ts';
-import { asSerializable, maxRecords, needsQuorum, onlyCompares } from './request-shape.ts';
 import { GATEWAY_ROUTES, type GatewayRoute } from './routes.ts';
 import { errorBody, httpCodeOf } from './status.ts';
 import { ENCODE_FAILED, GatewayStreamCall, type LineSink } from './stream-call.ts';
@@ -46,9 +36,7 @@ export interface GatewayOptions {
   readonly handlers: HandlerTable;
   readonly env: Env;
   readonly scheduler: WorkQueue;
-  readonly member: Pick<ServedMember, 'confirmRead' | 'leader' | 'ended'> & {
-    readonly limits: Pick<ServedMember['limits'], 'requestTimeoutMs'>;
-  };
+  readonly memory: Accounts;
   /** Largest request message, as over gRPC. */
   readonly maxMessageBytes: number;
   /** Receives the same call events as from the gRPC transport. */
@@ -63,52 +51,14 @@ const BODY_SLACK_BYTES = 64 * 1024;
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 const RESPONSE_HEADERS = { ...JSON_TYPE, 'Grpc-Metadata-Content-Type': 'application/grpc' };
 
-/** Estimated overhead of a queued call. */
-const WAITING_CALL_BYTES = 4 * 1024;
-/** Transactions that run at once, if each returns one record at most. They keep their slots until commit. */
-const MAX_SMALL_TXNS = 64;
-/** The same for calls that ask for a leader, and for a lease's keys: they keep theirs for a round trip. */
-const MAX_QUORUM_QUERIES = 64;
-
-const { Txn } = services['etcdserverpb.KV'];
-const { LeaseLeases, LeaseTimeToLive } = services['etcdserverpb.Lease'];
-const { Leader } = services['v3electionpb.Election'];
-
-/** A `confirmed` read is linearizable, but has waited for its quorum already. */
-type ReadKind = 'quorum' | 'confirmed' | 'local';
-
 export class Gateway {
   readonly routes: readonly GatewayRoute[] = GATEWAY_ROUTES;
   readonly maxBodyBytes: number;
   readonly #options: GatewayOptions;
-  /**
-   * Apart, so that requests stuck waiting for a quorum cannot block local reads, nor the slow reader of a
-   * list those of single keys, such as a leader's lock.
-   */
-  readonly #limiters: Record<ReadKind, Record<'lists' | 'keys', ResponseMemoryLimiter>>;
-  readonly #smallTxns: ResponseMemoryLimiter;
-  /** For the methods outside KV whose answers can be large, by path. */
-  readonly #otherLimiters: ReadonlyMap<string, ResponseMemoryLimiter>;
-  readonly #bodyBudget: ByteBudget;
-  /** For requests queued in a limiter. */
-  readonly #queueBudget = new ByteBudget();
 
   constructor(options: GatewayOptions) {
     this.#options = options;
-    const limiter = (maxRunning?: number) => new ResponseMemoryLimiter(options.env, maxRunning);
-    this.#limiters = {
-      quorum: { lists: limiter(), keys: limiter() },
-      confirmed: { lists: limiter(), keys: limiter() },
-      local: { lists: limiter(), keys: limiter() },
-    };
-    this.#smallTxns = limiter(MAX_SMALL_TXNS);
-    this.#otherLimiters = new Map([
-      [LeaseLeases.path, limiter()],
-      [LeaseTimeToLive.path, limiter(MAX_QUORUM_QUERIES)],
-      [Leader.path, limiter(MAX_QUORUM_QUERIES)],
-    ]);
     this.maxBodyBytes = Math.ceil((options.maxMessageBytes * 4) / 3) + BODY_SLACK_BYTES;
-    this.#bodyBudget = new ByteBudget(this.maxBodyBytes);
   }
 
   handle(method: MethodDescriptor, request: IncomingMessage, response: ServerResponse): void {
@@ -120,7 +70,7 @@ export class Gateway {
       request.on('data', (part: Buffer) => call.feed(part));
       request.on('end', () => call.feedEnd());
     } else {
-      readBody(request, this.maxBodyBytes, this.#bodyBudget, this.#options.env, (problem, text) => {
+      readBody(request, this.maxBodyBytes, this.#options.memory, this.#options.env, (problem, text) => {
         if (problem === null) this.#handleBody(method, handler, text, response);
         else refuseBody(response, problem);
       });
@@ -138,8 +88,8 @@ export class Gateway {
       sink.refuse(Status.UNIMPLEMENTED, unknownMethod(method));
       return null;
     }
-    const { maxMessageBytes, scheduler } = this.#options;
-    const bounds = { maxMessageBytes, maxBodyBytes: this.maxBodyBytes, budget: this.#bodyBudget };
+    const { maxMessageBytes, scheduler, memory } = this.#options;
+    const bounds = { maxMessageBytes, maxBodyBytes: this.maxBodyBytes, budget: memory.http_requests };
     let call: GatewayStreamCall;
     try {
       call = new GatewayStreamCall(
@@ -158,14 +108,6 @@ export class Gateway {
     return call;
   }
 
-  close(): void {
-    for (const limiter of [this.#smallTxns, ...this.#otherLimiters.values()]) limiter.close();
-    for (const { lists, keys } of Object.values(this.#limiters)) {
-      lists.close();
-      keys.close();
-    }
-  }
-
   #openResponseStream(method: MethodDescriptor, response: ServerResponse): GatewayStreamCall | null {
     const sink =
       response.req.httpVersion === '1.1' ? new ChunkPerLineSink(response) : new ResponseSink(response);
@@ -182,12 +124,11 @@ export class Gateway {
     if (response.destroyed) return;
     const { maxMessageBytes } = this.#options;
     try {
-      const fields = decodeJson(text, schemaOf(method.request.typeName));
-      const message = method.request.encode(fields);
+      const message = method.request.encode(decodeJson(text, schemaOf(method.request.typeName)));
       if (message.length > maxMessageBytes) {
         sendError(response, Status.RESOURCE_EXHAUSTED, messageTooLargeText(message.length, maxMessageBytes));
       } else if (handler.kind === 'unary') {
-        this.#unary(method, handler, fields, message, response);
+        this.#unary(method, handler, message, response);
       } else {
         const call = this.#openResponseStream(method, response);
         call?.feed(Buffer.from(text.trim() === '' ? '{}' : text));
@@ -202,85 +143,21 @@ export class Gateway {
   #unary(
     method: MethodDescriptor,
     handler: UnaryHandler,
-    fields: Fields,
     message: Uint8Array,
     response: ServerResponse,
   ): void {
-    const records = maxRecords(method.path, fields);
-    // A Txn without operations is not proposed, so nothing else bounds how many scan for their compares.
-    const isLimited = records > 0 || onlyCompares(method.path, fields);
-    const kind = needsQuorum(method.path, fields) ? 'quorum' : 'local';
-    const { isFull } = this.#limiterFor(kind, method.path, records);
-    // If each read kept a slot for a quorum's round trip, a crowd would get only a few answers in that time.
-    const localRead = isFull && kind === 'quorum' ? asSerializable(method.path, fields) : null;
-    const limiter = this.#limiterFor(localRead === null ? kind : 'confirmed', method.path, records);
-    let holdsSlot = false;
-    const call = new GatewayUnaryCall(
-      this.#callOptions(method, response.req, 'unary'),
-      (answer) => {
-        if (isLimited) limiter.recordSize(answer.bytes);
-        if (answer.status !== Status.OK) sendError(response, answer.status, answer.message);
-        else this.#send(schemaOf(method.response.typeName), answer, response, limiter);
-      },
-      () => {
-        if (holdsSlot) limiter.leave();
-      },
-    );
+    const { memory, observer } = this.#options;
+    const options = this.#callOptions(method, response.req, 'unary');
+    const call = new GatewayUnaryCall(options, memory.http_responses, (answer) => {
+      if (answer.status !== Status.OK) sendError(response, answer.status, answer.message);
+      else this.#send(schemaOf(method.response.typeName), answer, response);
+    });
     response.on('close', () => call.abandon());
-    this.#options.observer?.messageReceived?.(method.path, message.length);
-    if (!call.checkDeadline()) return;
-    if (!isLimited) {
-      handler.handle(message, call);
-      return;
-    }
-    // The body budget was released when the body ended, so queued requests need a budget of their own.
-    const queuedBytes = isFull ? message.length + WAITING_CALL_BYTES : 0;
-    if (!this.#queueBudget.take(queuedBytes)) {
-      call.fail(Status.RESOURCE_EXHAUSTED, 'too many requests are waiting');
-      return;
-    }
-    const { member, env } = this.#options;
-    // Without a quorum, each write would wait for the timeouts of all before it, and might take effect then.
-    const patienceMs =
-      kind === 'quorum' && localRead === null ? member.limits.requestTimeoutMs : Number.POSITIVE_INFINITY;
-    const queuedMs = env.monotonicMs();
-    const enter = (request: Uint8Array): void => {
-      const start = (): void => {
-        this.#queueBudget.release(queuedBytes);
-        if (env.monotonicMs() - queuedMs > patienceMs) refuse(call, 'REQUEST_TIMED_OUT');
-        holdsSlot = call.checkDeadline();
-        if (holdsSlot) handler.handle(request, call);
-        else limiter.leave();
-      };
-      limiter.enter(start);
-      call.onCancel(() => limiter.withdraw(start) && this.#queueBudget.release(queuedBytes));
-    };
-    // The handler refuses what fails the check.
-    if (localRead === null || checkCall(call, member) !== null) enter(message);
-    else {
-      const local = method.request.encode(localRead);
-      member.confirmRead(call.deadlineMs, (error) => {
-        if (error === null) return enter(local);
-        this.#queueBudget.release(queuedBytes);
-        fail(call, error);
-      });
-    }
+    observer?.messageReceived?.(method.path, message.length);
+    if (call.checkDeadline()) handler.handle(message, call);
   }
 
-  #limiterFor(kind: ReadKind, path: string, records: number): ResponseMemoryLimiter {
-    const own = this.#otherLimiters.get(path);
-    if (own !== undefined) return own;
-    const { lists, keys } = this.#limiters[kind];
-    if (records === 0 || records === Number.POSITIVE_INFINITY) return lists;
-    return kind === 'quorum' && path === Txn.path && records === 1 ? this.#smallTxns : keys;
-  }
-
-  #send(
-    schema: MessageSchema,
-    answer: UnaryAnswer,
-    response: ServerResponse,
-    limiter: ResponseMemoryLimiter,
-  ) {
+  #send(schema: MessageSchema, answer: UnaryAnswer, response: ServerResponse): void {
     const { parts, bytes, release } = answer;
     const headers = { ...RESPONSE_HEADERS, ...answer.headers };
     if (bytes <= SMALL_BYTES) {
@@ -294,12 +171,13 @@ export class Gateway {
       return;
     }
     response.writeHead(200, headers);
+    const { memory, scheduler } = this.#options;
     sendChunks(
       response,
       jsonChunks(parts, schema),
       bytes,
-      limiter,
-      this.#options.scheduler,
+      memory.http_responses,
+      scheduler,
       encodingOf(schema),
     );
     // After the listener of `sendChunks`, which stops reading the parts.
@@ -317,14 +195,10 @@ export class Gateway {
 /** Writes lines or chunks to an HTTP response body. */
 export class ResponseSink implements LineSink {
   readonly #response: ServerResponse;
-  readonly #held: BufferedResponse | null;
+  readonly #held: Reservation | null;
   readonly #encoding: BufferEncoding;
 
-  constructor(
-    response: ServerResponse,
-    held: BufferedResponse | null = null,
-    encoding: BufferEncoding = 'utf8',
-  ) {
+  constructor(response: ServerResponse, held: Reservation | null = null, encoding: BufferEncoding = 'utf8') {
     this.#response = response;
     this.#held = held;
     this.#encoding = encoding;
@@ -343,13 +217,13 @@ export class ResponseSink implements LineSink {
 
   write(text: string): boolean {
     const takesMore = this.#response.write(text, this.#encoding);
-    if (!takesMore) this.#held?.blocked();
+    if (!takesMore) this.#held?.stalled(() => this.abort());
     return takesMore;
   }
 
   onDrain(listener: () => void): void {
     this.#response.once('drain', () => {
-      this.#held?.drained();
+      this.#held?.progressed();
       listener();
     });
   }
@@ -420,17 +294,19 @@ export function send(
   else endAfterRequest(response, body);
 }
 
-/** Sends a large body no faster than the client reads it. Its `bytes` count in `limiter` until then. */
+/** Sends a large body no faster than the client reads it. Its `bytes` count in `responses` until then. */
 export function sendChunks(
   response: ServerResponse,
   chunks: Iterator<string, void>,
   bytes: number,
-  limiter: ResponseMemoryLimiter,
+  responses: Budget,
   scheduler: WorkQueue,
   encoding?: BufferEncoding,
 ): void {
+  // Nothing would release the reservation of a response that has closed already.
+  if (response.destroyed) return;
   const disconnect = () => response.destroy();
-  const held = limiter.hold(bytes, disconnect);
+  const held = holdResponse(responses, response, bytes);
   const queue = new ChunkQueue(scheduler, new ResponseSink(response, held, encoding), disconnect);
   response.on('close', () => {
     queue.close();
@@ -438,6 +314,12 @@ export function sendChunks(
   });
   queue.push(chunks, bytes);
   queue.end();
+}
+
+export function holdResponse(responses: Budget, response: ServerResponse, bytes: number): Reservation {
+  const held = responses.open(peerAddressOf(response.req.socket));
+  held.resize(bytes);
+  return held;
 }
 
 function sendError(

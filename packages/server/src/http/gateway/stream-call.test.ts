@@ -1,18 +1,19 @@
 import { setImmediate } from 'node:timers/promises';
 import { Status } from '@quorate/grpc-server';
 import { schemaOf, services, WatchResponse } from '@quorate/proto';
-import { WorkQueue } from '@quorate/runtime';
+import { Budget, WorkQueue } from '@quorate/runtime';
 import { SimEnv } from '@quorate/testing';
 import { describe, expect, test } from 'vitest';
 import type { Env } from '../../env.ts';
 import { jsonText } from '../json/encode.ts';
-import { ByteBudget } from './body.ts';
 import { GatewayStreamCall, type LineSink } from './stream-call.ts';
 
-const ROOM_BYTES = 64 * 1024 * 1024;
 const MANY_BYTES = 2 * 1024 * 1024;
 
-function streams(budget: ByteBudget, hasRoom = true) {
+/** It has room for one input of `MANY_BYTES`. */
+const newBudget = () => new Budget(new SimEnv(), { maxBytes: 1.5 * MANY_BYTES });
+
+function streams(budget: Budget, hasRoom = true) {
   const env = new SimEnv(1, 0);
   const method = services['etcdserverpb.Watch'].Watch;
   return () => {
@@ -78,13 +79,12 @@ function streams(budget: ByteBudget, hasRoom = true) {
 }
 
 test('case-66 objects that streams begin and do not end share the room of unfinished bodies', () => {
-  const budget = new ByteBudget();
+  const budget = newBudget();
   const open = streams(budget);
-  expect(budget.take(ROOM_BYTES - MANY_BYTES)).toBe(true);
   const first = open();
   first.call.feed(Buffer.from(`{"x":"${'y'.repeat(MANY_BYTES - 6)}`));
   const second = open();
-  second.call.feed(Buffer.from('{'.padEnd(2_000)));
+  second.call.feed(Buffer.from('{'.padEnd(MANY_BYTES)));
   second.settle();
   expect(second.seen.status).toBe(Status.RESOURCE_EXHAUSTED);
   expect(second.seen.text).toContain('too many request bodies are under way');
@@ -97,34 +97,31 @@ test('case-66 objects that streams begin and do not end share the room of unfini
   expect(third.seen.status).toBeNull();
   // ... or when its caller has gone.
   third.call.abandon();
-  expect(budget.take(MANY_BYTES)).toBe(true);
-  expect(budget.take(1)).toBe(false);
+  expect(budget.heldBytes).toBe(0);
 });
 
 test('case-66 what is on its way to a stream counts until it is there', () => {
-  const budget = new ByteBudget();
+  const budget = newBudget();
   const open = streams(budget);
-  expect(budget.take(ROOM_BYTES - MANY_BYTES)).toBe(true);
   const first = open();
   first.call.setUpstreamBytes(MANY_BYTES);
-  expect(budget.take(1)).toBe(false);
+  expect(budget.heldBytes).toBe(MANY_BYTES);
   // It was no message after all.
   first.call.setUpstreamBytes(0);
-  expect(budget.take(MANY_BYTES)).toBe(true);
-  budget.release(MANY_BYTES);
+  expect(budget.heldBytes).toBe(0);
   first.call.setUpstreamBytes(MANY_BYTES);
   first.call.feed(Buffer.from('{}'));
   expect(first.seen.messages).toBe(1);
-  expect(budget.take(MANY_BYTES)).toBe(true);
+  expect(budget.heldBytes).toBe(0);
   const second = open();
-  second.call.setUpstreamBytes(2_000);
+  second.call.setUpstreamBytes(2 * MANY_BYTES);
   second.settle();
   expect(second.seen.status).toBe(Status.RESOURCE_EXHAUSTED);
 });
 
 test('small requests are served while others have taken all the room', () => {
-  const budget = new ByteBudget();
-  expect(budget.take(ROOM_BYTES)).toBe(true);
+  const budget = newBudget();
+  budget.include(() => budget.maxBytes);
   const { call, seen, settle } = streams(budget)();
   call.setUpstreamBytes(30);
   call.feed(Buffer.from('{}{'));
@@ -133,18 +130,18 @@ test('small requests are served while others have taken all the room', () => {
 });
 
 test('a request that does not end loses its room after ten minutes, however it trickles', () => {
-  const budget = new ByteBudget();
+  const budget = newBudget();
   const { env, call, seen } = streams(budget)();
   for (const text of ['{', '}{', '}{', ' ']) {
-    call.feed(Buffer.from(text.padEnd(2_000)));
+    call.feed(Buffer.from(text.padEnd(5_000)));
     expect(seen.isDropped).toBe(false);
     env.advance(400_000);
   }
-  expect([seen.isDropped, call.cancelled, budget.take(ROOM_BYTES)]).toEqual([true, true, true]);
+  expect([seen.isDropped, call.cancelled, budget.heldBytes]).toEqual([true, true, 0]);
 });
 
 test('a reader is dropped once it has taken nothing for five minutes', () => {
-  const { env, call, seen } = streams(new ByteBudget(), false)();
+  const { env, call, seen } = streams(newBudget(), false)();
   const response = WatchResponse.encode({ created: true });
   call.write(response);
   env.advance(299_000);
@@ -157,7 +154,7 @@ test('a reader is dropped once it has taken nothing for five minutes', () => {
 });
 
 test('a caller that has gone leaves no timer', () => {
-  const { env, call, settle } = streams(new ByteBudget(), false)();
+  const { env, call, settle } = streams(newBudget(), false)();
   call.feed(Buffer.from('{'.padEnd(2_000)));
   call.write(WatchResponse.encode({ created: true }));
   call.abandon();
@@ -166,7 +163,7 @@ test('a caller that has gone leaves no timer', () => {
 });
 
 test('a flood of objects is delivered over many turns, and nothing more is read meanwhile', () => {
-  const { call, seen, settle } = streams(new ByteBudget())();
+  const { call, seen, settle } = streams(newBudget())();
   call.feed(Buffer.from('{}'.repeat(1_000)));
   call.feedEnd();
   expect(seen.messages).toBeLessThan(1_000);
@@ -176,7 +173,7 @@ test('a flood of objects is delivered over many turns, and nothing more is read 
 });
 
 test('a response that waits for its reader keeps no larger buffer alive', async () => {
-  const { call } = streams(new ByteBudget(), false)();
+  const { call } = streams(newBudget(), false)();
   const write = (): WeakRef<ArrayBuffer> => {
     const slab = new Uint8Array(65_536);
     slab.set([0x10, 1]);
@@ -200,7 +197,7 @@ describe('a large response in parts', () => {
   test.each([0, 1, header.length, header.length + 4, 100_000])(
     'is the same if it is cut at byte %i',
     (at) => {
-      const { call, seen, settle } = streams(new ByteBudget())();
+      const { call, seen, settle } = streams(newBudget())();
       call.writeParts([message.subarray(0, at), message.subarray(at)]);
       settle();
       expect(seen.text).toBe(`{"result":${jsonText(message, schemaOf(WatchResponse.typeName))}}\n`);
@@ -208,7 +205,7 @@ describe('a large response in parts', () => {
   );
 
   test('is the same if an announced field ends within a part', () => {
-    const { call, seen, settle } = streams(new ByteBudget())();
+    const { call, seen, settle } = streams(newBudget())();
     const twice = Buffer.concat([events, events]);
     call.writeParts([twice.subarray(0, 4), twice.subarray(4)]);
     settle();
@@ -216,7 +213,7 @@ describe('a large response in parts', () => {
   });
 
   test('is not copied for each watcher that does not read', () => {
-    const open = streams(new ByteBudget(), false);
+    const open = streams(newBudget(), false);
     const watchers = Array.from({ length: 500 }, open);
     const before = process.memoryUsage().arrayBuffers;
     for (const { call } of watchers) call.writeParts([header, events]);

@@ -2,6 +2,7 @@
  * A streaming call over HTTP or a WebSocket. Requests are concatenated JSON objects. Each response is one
  * line: `{"result":MESSAGE}`, or `{"error":STATUS}` on failure. Backpressure works in both directions.
  */
+
 import {
   defaultLimits,
   Status,
@@ -11,14 +12,15 @@ import {
   unpinned,
 } from '@quorate/grpc-server';
 import { type MessageSchema, type MethodDescriptor, schemaOf } from '@quorate/proto';
-import type { WorkQueue } from '@quorate/runtime';
+import type { Budget, Reservation, WorkQueue } from '@quorate/runtime';
+import { CALL_BYTES } from '../../config/memory.ts';
 import type { Timer } from '../../env.ts';
 import { statusOfCode } from '../../services/error-map.ts';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
 import { isSplitAtFields, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
-import { BODY_TIMEOUT_MS, type ByteBudget, ObjectSplitter } from './body.ts';
+import { BODY_TIMEOUT_MS, ObjectSplitter } from './body.ts';
 import { type CallOptions, GatewayCall } from './call.ts';
 import { errorLine } from './status.ts';
 
@@ -46,8 +48,6 @@ const UNSPLIT_BYTES = 48 * 1024;
 const HIGH_WATER_BYTES = 256 * 1024;
 /** After this many requests, the stream lets other work have a turn. */
 const REQUESTS_PER_TURN = 64;
-/** So much input takes no room in the budget, or others could end this stream at its next renewal or ping. */
-const FREE_INPUT_BYTES = 1024;
 
 export class GatewayStreamCall extends GatewayCall implements StreamCall {
   readonly #method: MethodDescriptor;
@@ -58,9 +58,8 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   readonly #queue: ChunkQueue;
   readonly #splitter: ObjectSplitter;
   readonly #maxMessageBytes: number;
-  readonly #budget: ByteBudget;
-  /** Reserved in `#budget` for input buffered in `#splitter` and upstream of it. */
-  #heldBytes = 0;
+  /** It holds the input that is buffered in `#splitter` and upstream of it. */
+  readonly #input: Reservation;
   #upstreamBytes = 0;
   /** Runs while room is held, from the last complete request. */
   #inputTimer: Timer | null = null;
@@ -81,7 +80,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     method: MethodDescriptor,
     sink: LineSink,
     scheduler: WorkQueue,
-    bounds: { readonly maxMessageBytes: number; readonly maxBodyBytes: number; readonly budget: ByteBudget },
+    bounds: { readonly maxMessageBytes: number; readonly maxBodyBytes: number; readonly budget: Budget },
   ) {
     super(options);
     this.#method = method;
@@ -97,7 +96,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     this.#queue = new ChunkQueue(scheduler, timedSink, () => this.#drop(Status.INTERNAL, ENCODE_FAILED));
     this.#splitter = new ObjectSplitter(bounds.maxBodyBytes);
     this.#maxMessageBytes = bounds.maxMessageBytes;
-    this.#budget = bounds.budget;
+    this.#input = bounds.budget.open(options.peer);
   }
 
   open(handler: StreamHandler): void {
@@ -129,13 +128,12 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   #updateBudget(): void {
     if (this.isEnded) return;
     const inputBytes = this.#splitter.heldCharacters + this.#upstreamBytes;
-    const bytes = inputBytes > FREE_INPUT_BYTES ? inputBytes : 0;
-    if (bytes <= this.#heldBytes) this.#budget.release(this.#heldBytes - bytes);
-    else if (!this.#budget.take(bytes - this.#heldBytes)) {
+    // A short input takes no room, or others could end this stream at its next renewal or ping.
+    const bytes = inputBytes < CALL_BYTES ? 0 : inputBytes;
+    if (!this.#input.tryResize(bytes)) {
       this.abort('cancelled', Status.RESOURCE_EXHAUSTED, 'too many request bodies are under way');
       return;
     }
-    this.#heldBytes = bytes;
     if (bytes === 0) this.#stopInputTimer();
     else
       this.#inputTimer ??= this.env.setTimer(BODY_TIMEOUT_MS, () =>
@@ -161,8 +159,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   }
 
   protected override markEnded(status: Status): boolean {
-    this.#budget.release(this.#heldBytes);
-    this.#heldBytes = 0;
+    this.#input.release();
     this.#stopInputTimer();
     return super.markEnded(status);
   }

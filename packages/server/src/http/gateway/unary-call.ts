@@ -1,5 +1,7 @@
 /** A unary call as its handler sees it; the result goes to `onAnswer`. */
+
 import { Status, type UnaryCall } from '@quorate/grpc-server';
+import type { Budget } from '@quorate/runtime';
 import { type CallOptions, GatewayCall } from './call.ts';
 
 export interface UnaryAnswer {
@@ -16,14 +18,17 @@ export interface UnaryAnswer {
 
 export class GatewayUnaryCall extends GatewayCall implements UnaryCall {
   readonly #onAnswer: (answer: UnaryAnswer) => void;
-  /** Called once the handler has answered. Until then even a cancelled call keeps its limiter slot. */
-  readonly #onHandlerEnd: () => void;
-  #handlerEnded = false;
+  readonly #responses: Budget;
 
-  constructor(options: CallOptions, onAnswer: (answer: UnaryAnswer) => void, onHandlerEnd: () => void) {
+  /** @param responses holds the answers that HTTP clients have not read */
+  constructor(options: CallOptions, responses: Budget, onAnswer: (answer: UnaryAnswer) => void) {
     super(options);
+    this.#responses = responses;
     this.#onAnswer = onAnswer;
-    this.#onHandlerEnd = onHandlerEnd;
+  }
+
+  get isBackedUp(): boolean {
+    return !this.#responses.hasRoomFor(this.peer);
   }
 
   reply(response: Uint8Array): void {
@@ -32,40 +37,19 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall {
 
   /** The parts are not joined, since copying a large response would block the event loop. */
   replyParts(parts: readonly Uint8Array[], release?: () => void): void {
-    this.#endHandler(() => {
-      if (!this.markEnded(Status.OK)) return;
-      let bytes = 0;
-      for (const part of parts) bytes += part.length;
-      this.observer?.messageSent?.(this.path, bytes);
-      this.#onAnswer({
-        status: Status.OK,
-        message: '',
-        parts,
-        bytes,
-        release,
-        headers: this.responseHeaders,
-      });
-    });
+    if (!this.markEnded(Status.OK)) return;
+    let bytes = 0;
+    for (const part of parts) bytes += part.length;
+    this.observer?.messageSent?.(this.path, bytes);
+    this.#onAnswer({ status: Status.OK, message: '', parts, bytes, release, headers: this.responseHeaders });
   }
 
   fail(status: Status, message: string): void {
-    this.#endHandler(() => this.refuse(status, message));
+    this.refuse(status, message);
   }
 
   protected refuse(status: Status, message: string): void {
     if (this.markEnded(status))
       this.#onAnswer({ status, message, parts: [], bytes: 0, headers: this.responseHeaders });
-  }
-
-  /** Frees the slot last, so that the limiter counts this response before admitting the next request. */
-  #endHandler(answer: () => void): void {
-    try {
-      answer();
-    } finally {
-      if (!this.#handlerEnded) {
-        this.#handlerEnded = true;
-        this.#onHandlerEnd();
-      }
-    }
   }
 }

@@ -3,6 +3,7 @@ import { services } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
 import { fastify } from 'fastify';
 import { expect, test } from 'vitest';
+import { openAccounts } from '../../config/accounts.ts';
 import { recipeRoutes } from './plugin.ts';
 
 const { Range, DeleteRange } = services['etcdserverpb.KV'];
@@ -19,11 +20,13 @@ test('waiters that have taken all their places do not keep out the request that 
   ]);
   const app = fastify().addHook('preHandler', (_request, _reply, handle) => {
     handle();
-    if (++waiters === 4_096) allWait.resolve();
+    if (++waiters === 1_000) allWait.resolve();
   });
-  await app.register(recipeRoutes, { gateway: { handlers, env: new SimEnv() } });
+  const env = new SimEnv();
+  const memory = openAccounts(env, { memoryBytes: 128e6, maxRequestBytes: 1 });
+  await app.register(recipeRoutes, { gateway: { handlers, env, memory } });
   const statusOf = async (method, url) => (await app.inject({ method, url })).statusCode;
-  for (let i = 0; i < 4_096; i++) void statusOf('GET', '/barriers/b?wait=600');
+  for (let i = 0; i < 1_000; i++) void statusOf('GET', '/barriers/b?wait=600');
   await allWait.promise;
   expect(await statusOf('GET', '/services/web?stream=true')).toBe(429);
   expect(await statusOf('DELETE', '/barriers/b')).toBe(204);

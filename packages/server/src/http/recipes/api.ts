@@ -2,56 +2,46 @@
  * Runs a recipe with the caller's credentials, and sends the result. Streams and large results bypass
  * Fastify's reply, because they are written in parts under the member's limits on memory.
  */
+
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ClientError, fromStatus } from '@quorate/client/internal';
 import { type HandlerTable, peerAddressOf, Status } from '@quorate/grpc-server';
 import { WorkQueue } from '@quorate/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { Accounts } from '../../config/accounts.ts';
 import type { Env } from '../../env.ts';
 import { LocalClient } from '../../services/local-client.ts';
 import { chunksOf } from '../chunk-queue.ts';
-import { ByteBudget, readBody } from '../gateway/body.ts';
+import { readBody } from '../gateway/body.ts';
 import { type GatewayOptions, SMALL_BYTES, sendChunks } from '../gateway/gateway.ts';
-import { ResponseMemoryLimiter } from '../gateway/memory-limiter.ts';
 import { HeaderError, metadataOf } from '../gateway/metadata.ts';
 import { errorLine } from '../gateway/status.ts';
-import { limitRanges } from './limit-ranges.ts';
 import { mayWait, type RecipeRequest, type Route } from './routes.ts';
 import { SharedListings } from './shared-listings.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
-/** Of each kind, so that waiters cannot keep out heartbeats, or the requests that they wait for. */
-const MAX_OPEN_REQUESTS = 4_096;
+/** An open request takes about this much, with its connection, its promises and its watch. */
+const REQUEST_BYTES = 20 * 1024;
 const NO_STORE = { 'Cache-Control': 'no-store' };
 export const JSON_HEADERS = { ...NO_STORE, 'Content-Type': 'application/json' };
 
 export class RecipeApi {
   readonly #handlers: HandlerTable;
-  /** For GET only, so that clients that do not read cannot hold up heartbeats. */
-  readonly #limitedHandlers: HandlerTable;
   readonly #env: Env;
   readonly #scheduler: WorkQueue;
-  readonly #limiter: ResponseMemoryLimiter;
-  readonly #budget = new ByteBudget();
+  readonly #memory: Accounts;
   readonly #listings: SharedListings;
   /** One change can wake thousands of streams. */
   readonly #streamWrites: WorkQueue;
-  readonly #open = { waiting: 0, brief: 0 };
 
-  constructor({ handlers, env, scheduler }: GatewayOptions) {
-    const limiter = new ResponseMemoryLimiter(env);
+  constructor({ handlers, env, scheduler, memory }: GatewayOptions) {
     this.#handlers = handlers;
-    this.#limitedHandlers = limitRanges(handlers, limiter);
     this.#env = env;
     this.#scheduler = scheduler;
-    this.#limiter = limiter;
+    this.#memory = memory;
     this.#listings = new SharedListings(env);
     this.#streamWrites = new WorkQueue(env, 'recipes');
-  }
-
-  close(): void {
-    this.#limiter.close();
   }
 
   /** Never rejects. */
@@ -64,12 +54,14 @@ export class RecipeApi {
     response.once('close', () => aborter.abort());
     const query = request.query as RecipeRequest['query'];
     const { name = '', id = '' } = request.params as Record<string, string>;
-    const kind = mayWait(query) ? 'waiting' : 'brief';
+    const peer = peerAddressOf(request.socket);
+    // Waiters have an account of their own, or they could keep out the requests that they wait for.
+    const held = this.#memory[mayWait(query) ? 'recipes' : 'waiting_calls'].open(peer);
     try {
       // It is counted once the body is here, so that strangers cannot take every place by sending slowly.
-      if (++this.#open[kind] > MAX_OPEN_REQUESTS)
+      if (!held.tryResize(REQUEST_BYTES))
         throw fromStatus(Status.RESOURCE_EXHAUSTED, 'too many open requests');
-      const client = this.#clientOf(request, signal);
+      const client = this.#clientOf(request, peer, signal);
       const readListing = this.#listings.read;
       const result = await route.run({ client, readListing, body: request.body, query, signal }, name, id);
       if (result === null) reply.code(204).headers(NO_STORE).send();
@@ -80,7 +72,7 @@ export class RecipeApi {
       if (response.headersSent) response.end(errorLine(...this.describe(error)));
       else reply.send(error);
     } finally {
-      this.#open[kind]--;
+      held.release();
     }
   }
 
@@ -111,16 +103,23 @@ export class RecipeApi {
     if (lengthOf(parts) <= SMALL_BYTES) reply.headers(JSON_HEADERS).send(parts.join(''));
     else {
       const response = reply.hijack().raw.writeHead(200, JSON_HEADERS);
-      sendChunks(response, chunksOfLine(parts), lengthOf(parts), this.#limiter, this.#scheduler);
+      sendChunks(
+        response,
+        chunksOfLine(parts),
+        lengthOf(parts),
+        this.#memory.http_responses,
+        this.#scheduler,
+      );
     }
   }
 
-  #clientOf({ method, headers, socket }: FastifyRequest, callerGone: AbortSignal): LocalClient {
+  #clientOf({ headers }: FastifyRequest, peer: string, callerGone: AbortSignal): LocalClient {
     return new LocalClient({
-      handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
+      handlers: this.#handlers,
       env: this.#env,
       metadata: metadataOf(headers),
-      peer: peerAddressOf(socket),
+      peer,
+      isBackedUp: () => !this.#memory.http_responses.hasRoomFor(peer),
       callerGone,
     });
   }
@@ -128,7 +127,7 @@ export class RecipeApi {
   /** An empty body is `{}`. */
   async readJson(request: IncomingMessage): Promise<unknown> {
     const text = await new Promise<string>((resolve, reject) =>
-      readBody(request, MAX_BODY_BYTES, this.#budget, this.#env, (problem, body) => {
+      readBody(request, MAX_BODY_BYTES, this.#memory, this.#env, (problem, body) => {
         if (problem === null) return resolve(body);
         const status = problem === 'over-budget' ? Status.RESOURCE_EXHAUSTED : Status.INVALID_ARGUMENT;
         reject(fromStatus(status, `the request body was refused: ${problem}`));

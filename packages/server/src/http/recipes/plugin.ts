@@ -17,7 +17,6 @@ export async function recipeRoutes(
   { gateway }: { readonly gateway: GatewayOptions },
 ): Promise<void> {
   const api = new RecipeApi(gateway);
-  app.addHook('onClose', async () => api.close());
   app.addHook('onRequest', refuseForgeable);
   app.addHook('onRequest', (request, _reply, done) => {
     // Every body is JSON, whatever its header says: `curl -d` calls it a form.

@@ -1,10 +1,9 @@
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
-import { WorkQueue } from '@quorate/runtime';
+import { Budget, WorkQueue } from '@quorate/runtime';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
 import type { V2Event } from '../../apply/v2/operations.ts';
-import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
 import { EventWriter, lineOf } from './event-writer.ts';
 import { toJson } from './exchange.ts';
 
@@ -12,10 +11,10 @@ const large: V2Event = { action: 'set', node: { key: '/k', value: '<'.repeat(500
 
 function stage() {
   const env = new SimEnv(1, 0);
-  const response = new PassThrough();
+  const response = Object.assign(new PassThrough(), { req: { socket: {} } });
   const onRoom = vi.fn();
-  const stalls = new ResponseMemoryLimiter(env as never);
-  const writer = new EventWriter(response as never, stalls, new WorkQueue(env as never, 'text'), onRoom);
+  const responses = new Budget(env, { maxBytes: 500_000, maxStallMs: 10_000 });
+  const writer = new EventWriter(response as never, responses, new WorkQueue(env as never, 'text'), onRoom);
   async function readUntil(isDone: () => boolean): Promise<string> {
     let text = '';
     response.on('data', (bytes) => (text += bytes));
@@ -39,7 +38,7 @@ test('a single wait ends after it', async () => {
   expect(response.readableEnded).toBe(true);
 });
 
-test('a client that does not read holds one chunk, and not for long', async () => {
+test('a client that does not read holds one chunk, and not for long if memory is short', async () => {
   const { env, response, writer } = stage();
   writer.end(lineOf(large));
   env.advance(1_000);

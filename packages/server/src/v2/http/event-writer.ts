@@ -1,10 +1,9 @@
 /** Writes events to the response of a wait: a small one at once, a large one as fast as it is read. */
 import type { ServerResponse } from 'node:http';
-import type { WorkQueue } from '@quorate/runtime';
+import type { Budget, WorkQueue } from '@quorate/runtime';
 import type { V2Event } from '../../apply/v2/operations.ts';
 import { ChunkQueue, type TextSink } from '../../http/chunk-queue.ts';
-import { ResponseSink, SMALL_BYTES } from '../../http/gateway/gateway.ts';
-import type { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
+import { holdResponse, ResponseSink, SMALL_BYTES } from '../../http/gateway/gateway.ts';
 import { escapedChunks, escapeLikeGo } from './exchange.ts';
 
 /** The bytes of a small event, or the JSON of a large one before it is escaped. Watchers share it. */
@@ -18,24 +17,19 @@ export function lineOf(event: V2Event): EventLine {
 
 export class EventWriter {
   readonly #response: ServerResponse;
-  readonly #stalls: ResponseMemoryLimiter;
+  readonly #responses: Budget;
   readonly #scheduler: WorkQueue;
   readonly #onRoom: () => void;
   /** Set while a large event is under way. */
   #abandon: (() => void) | null = null;
 
   /**
-   * @param stalls drops a client that has stopped within a large event
+   * @param responses holds a large event until it is read
    * @param onRoom called when another event may be written
    */
-  constructor(
-    response: ServerResponse,
-    stalls: ResponseMemoryLimiter,
-    scheduler: WorkQueue,
-    onRoom: () => void,
-  ) {
+  constructor(response: ServerResponse, responses: Budget, scheduler: WorkQueue, onRoom: () => void) {
     this.#response = response;
-    this.#stalls = stalls;
+    this.#responses = responses;
     this.#scheduler = scheduler;
     this.#onRoom = onRoom;
     response.on('drain', () => this.#abandon === null && onRoom());
@@ -58,7 +52,7 @@ export class EventWriter {
 
   #writeLarge(json: string, done: () => void): void {
     const disconnect = () => this.#response.destroy();
-    const held = this.#stalls.hold(json.length, disconnect);
+    const held = holdResponse(this.#responses, this.#response, json.length);
     const response = new ResponseSink(this.#response, held);
     const sink: TextSink = {
       write: (text) => response.write(text),

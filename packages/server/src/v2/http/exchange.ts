@@ -2,9 +2,12 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { peerAddressOf } from '@quorate/grpc-server';
+import type { Reservation } from '@quorate/runtime';
+import type { Accounts } from '../../config/accounts.ts';
+import { CALL_BYTES } from '../../config/memory.ts';
 import type { Env } from '../../env.ts';
 import { chunksOf } from '../../http/chunk-queue.ts';
-import { type BodyProblem, type ByteBudget, readBody } from '../../http/gateway/body.ts';
+import { type BodyProblem, readBody } from '../../http/gateway/body.ts';
 import { send } from '../../http/gateway/gateway.ts';
 import { asObject } from '../auth/accounts.ts';
 import type { Visitor } from '../auth/guard.ts';
@@ -26,7 +29,7 @@ const BODY_PROBLEMS: Record<BodyProblem, readonly [status: number, message: stri
 export interface BodyLimits {
   readonly env: Env;
   readonly maxBytes: number;
-  readonly budget: ByteBudget;
+  readonly memory: Accounts;
 }
 
 export class Exchange implements Visitor {
@@ -39,7 +42,7 @@ export class Exchange implements Visitor {
   cancelled = false;
   user = '';
   readonly #limits: BodyLimits;
-  #heldBytes = 0;
+  #body: Reservation | null = null;
 
   constructor(request: IncomingMessage, response: ServerResponse, commonName: string, limits: BodyLimits) {
     this.request = request;
@@ -63,6 +66,11 @@ export class Exchange implements Visitor {
     return peerAddressOf(this.request.socket);
   }
 
+  /** Whether a large answer should wait until HTTP clients have read theirs. */
+  get isBackedUp(): boolean {
+    return !this.#limits.memory.http_responses.hasRoomFor(this.peer);
+  }
+
   /** The content type without its parameters. */
   get mediaType(): string {
     return (this.request.headers['content-type'] ?? '').split(';')[0]!.trim().toLowerCase();
@@ -70,22 +78,21 @@ export class Exchange implements Visitor {
 
   /** The body counts against the budget until `release`, as it may wait for a login. @throws HttpError */
   body(): Promise<string> {
-    const { maxBytes, budget, env } = this.#limits;
+    const { maxBytes, memory, env } = this.#limits;
     return new Promise((resolve, reject) => {
       const done = (problem: BodyProblem | null, text: string): void => {
-        if (problem === null && budget.take(text.length)) {
-          this.#heldBytes = text.length;
-          resolve(text);
-        } else reject(new HttpError(...BODY_PROBLEMS[problem ?? 'over-budget']));
+        const isLarge = text.length >= CALL_BYTES;
+        if (isLarge) this.#body = memory.http_requests.tryReserve(this.peer, text.length);
+        if (problem === null && (!isLarge || this.#body !== null)) resolve(text);
+        else reject(new HttpError(...BODY_PROBLEMS[problem ?? 'over-budget']));
       };
       if (this.cancelled) done('aborted', '');
-      else readBody(this.request, maxBytes, budget, env, done);
+      else readBody(this.request, maxBytes, memory, env, done);
     });
   }
 
   release(): void {
-    this.#limits.budget.release(this.#heldBytes);
-    this.#heldBytes = 0;
+    this.#body?.release();
   }
 
   send(status: number, headers: Headers, body = ''): void {

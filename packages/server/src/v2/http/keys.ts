@@ -11,12 +11,11 @@ import {
   type WriteAction,
 } from '../../apply/v2/operations.ts';
 import { completion, DomainError } from '../../errors.ts';
-import { ByteBudget } from '../../http/gateway/body.ts';
 import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
-import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { Answers, type Room } from '../../services/answers.ts';
 import { callerOf, type Guard, type Identity, type Need } from '../auth/guard.ts';
-import { HttpError, KeyError } from '../errors.ts';
+import { KeyError } from '../errors.ts';
 import { confirmRead, propose, storeOf } from '../member-calls.ts';
 import type { Watcher, WatchHub } from '../watch-hub.ts';
 import { type EventLine, EventWriter, lineOf } from './event-writer.ts';
@@ -32,29 +31,12 @@ interface Call {
   readonly need: Need;
 }
 
-/** Longer than the limiter bears with a stalled reader, so that a write outlasts one. */
-const LARGE_WRITE_WAIT_MS = 15_000;
-
-const tooManyLargeWrites = (): HttpError => new HttpError(429, 'too many large writes are under way');
-
-const isLarge = ({ value }: Call['request']): boolean => value.length > SMALL_BYTES;
-
 export class KeysEndpoint {
   readonly #member: ServedMember;
   readonly #guard: Guard;
   readonly #hub: WatchHub;
   readonly #stats: Stats;
-  readonly #reads: ResponseMemoryLimiter;
-  /** For single keys while `#reads` is full: the slow reader of a listing must not block a leader's lock. */
-  readonly #keyReads: ResponseMemoryLimiter;
-  /** Only holds answers. A small write never waits for room, since it may refresh a leader's TTL. */
-  readonly #writes: ResponseMemoryLimiter;
-  /** These wait for room, or a few dozen at once would cut off each other's answers. */
-  readonly #largeWrites: ResponseMemoryLimiter;
-  /** Only times the readers of large events. Those are shared, and never wait for room. */
-  readonly #events: ResponseMemoryLimiter;
-  /** Apart from the budget of all bodies, which small writes need meanwhile. */
-  readonly #largeBodies = new ByteBudget();
+  readonly #answers: Answers;
   readonly #scheduler: WorkQueue;
   /** All watchers of an event share its bytes. */
   readonly #lines = new WeakMap<V2Event, EventLine>();
@@ -65,16 +47,8 @@ export class KeysEndpoint {
     this.#guard = guard;
     this.#hub = hub;
     this.#stats = stats;
-    this.#reads = new ResponseMemoryLimiter(member.env);
-    this.#keyReads = new ResponseMemoryLimiter(member.env);
-    this.#writes = new ResponseMemoryLimiter(member.env);
-    this.#largeWrites = new ResponseMemoryLimiter(member.env);
-    this.#events = new ResponseMemoryLimiter(member.env);
+    this.#answers = new Answers(member);
     this.#scheduler = new WorkQueue(member.env, 'text');
-    void member.stopped.then(() => {
-      for (const limiter of [this.#reads, this.#keyReads, this.#writes, this.#largeWrites, this.#events])
-        limiter.close();
-    });
   }
 
   async serve(exchange: Exchange, urlPath: string, query: string): Promise<void> {
@@ -92,8 +66,10 @@ export class KeysEndpoint {
     await this.#throttle(call, body.length + query.length);
     if (action === 'wait') this.#wait(call);
     else if (action === 'get') await this.#get(call);
-    else if (isLarge(request)) await this.#writeLarge(call, action, body.length + query.length);
-    else await this.#write(call, action);
+    else
+      await this.#answers.withRoom(exchange, (room) => this.#write(call, action, room), {
+        account: 'write_results',
+      });
   }
 
   /** Counts the request, and later its response, against the limits of a v3 user. */
@@ -109,23 +85,15 @@ export class KeysEndpoint {
     exchange.onCancel(() => allowance.spend(socket.bytesWritten - bytesWritten));
   }
 
-  async #writeLarge(call: Call, action: WriteAction, bytes: number): Promise<void> {
-    if (!this.#largeBodies.take(bytes)) throw tooManyLargeWrites();
-    call.exchange.release();
-    try {
-      if (!(await this.#largeWrites.enterWithin(LARGE_WRITE_WAIT_MS))) throw tooManyLargeWrites();
-      await this.#write(call, action).finally(() => this.#largeWrites.leave());
-    } finally {
-      this.#largeBodies.release(bytes);
-    }
-  }
-
-  async #write(call: Call, action: WriteAction): Promise<void> {
+  async #write(call: Call, action: WriteAction, room: Room): Promise<void> {
     const { exchange, request, identity } = call;
     if (exchange.cancelled) return;
     const { path, dir, recursive, refresh, prevIndex, ttlSec } = request;
     const storedBytes = Buffer.byteLength(JSON.stringify(request.value));
     if (storedBytes > MAX_VALUE_BYTES) throw new DomainError('REQUEST_TOO_LARGE');
+    // The answer quotes the new value and the previous one, so it can be large however small the request is.
+    const previous = findNode(storeOf(this.#member), path);
+    room.onLarge(storedBytes + ('error' in previous ? 0 : (previous.value?.length ?? 0)));
     const operation: V2WriteOperation = {
       kind: 'v2-write',
       action,
@@ -157,33 +125,23 @@ export class KeysEndpoint {
     }
   }
 
-  /** The answer may quote the previous value, so it can be large however small the request was. */
-  #answerWrite({ exchange, request }: Call, status: number, headers: Headers, body: object): void {
-    const limiter = isLarge(request) ? this.#largeWrites : this.#writes;
+  #answerWrite({ exchange }: Call, status: number, headers: Headers, body: object): void {
     const json = `${JSON.stringify(body)}\n`;
-    this.#send(exchange, status, headers, escapedChunks(json), json.length, limiter);
-    this.#writes.shedExcess();
+    this.#send(exchange, status, headers, escapedChunks(json), json.length);
   }
 
   async #get(call: Call): Promise<void> {
     if (call.request.quorum) await confirmRead(this.#member);
-    const limiter =
-      this.#reads.isFull && !this.#isDirectory(call.request.path) ? this.#keyReads : this.#reads;
-    await limiter.run(
-      () => restartIfOvertaken((attempt) => this.#read(call, attempt, limiter)),
-      call.exchange,
+    let attempts = 0;
+    await this.#answers.withRoom(call.exchange, (room) =>
+      restartIfOvertaken(() => this.#read(call, ++attempts, room)),
     );
-  }
-
-  #isDirectory(path: string): boolean {
-    const node = findNode(storeOf(this.#member), path);
-    return !('error' in node) && node.dir === true;
   }
 
   async #read(
     { exchange, request: { path, recursive }, identity, need }: Call,
     attempt: number,
-    limiter: ResponseMemoryLimiter,
+    room: Room,
   ): Promise<void> {
     if (exchange.cancelled) return;
     // Nothing is awaited until the read has begun: permissions, index and nodes are those of one moment.
@@ -193,11 +151,11 @@ export class KeysEndpoint {
     const node = findNode(store, path);
     if (attempt === 1) this.#stats.count('get', !('error' in node));
     if ('error' in node) throw new KeyError(node.error, node.cause, index);
-    const records = node.dir ? await readDirectory(store, path, recursive, exchange) : [];
+    const records = node.dir ? await readDirectory(store, path, recursive, exchange, room.onLarge) : [];
     const bytes = node.value?.length ?? sizeOf(records);
     const text = listingText({ path, node, records, nowMs: this.#member.env.wallMs() });
-    limiter.recordSize(bytes);
-    this.#send(exchange, 200, this.#headers(index), text, bytes, limiter);
+    room.onLarge(bytes);
+    this.#send(exchange, 200, this.#headers(index), text, bytes);
   }
 
   #send(
@@ -206,12 +164,11 @@ export class KeysEndpoint {
     headers: Headers,
     text: Generator<string, void>,
     bytes: number,
-    limiter: ResponseMemoryLimiter,
   ): void {
     if (bytes <= SMALL_BYTES) exchange.send(status, headers, [...text].join(''));
     else if (!exchange.cancelled) {
       exchange.response.writeHead(status, headers);
-      sendChunks(exchange.response, text, bytes, limiter, this.#scheduler);
+      sendChunks(exchange.response, text, bytes, this.#member.memory.http_responses, this.#scheduler);
     }
   }
 
@@ -230,7 +187,7 @@ export class KeysEndpoint {
     response.writeHead(200, this.#headers(index));
     response.flushHeaders();
     const resume = () => watcher.isPaused && this.#hub.resume(watcher);
-    const writer = new EventWriter(response, this.#events, this.#scheduler, resume);
+    const writer = new EventWriter(response, this.#member.memory.http_responses, this.#scheduler, resume);
     const watcher: Watcher = {
       path,
       recursive,

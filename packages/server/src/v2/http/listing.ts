@@ -36,18 +36,19 @@ export async function readDirectory(
   path: string,
   recursive: boolean,
   caller?: Cancellable,
+  onLarge?: (expectedBytes: number) => void,
 ): Promise<readonly KeyRecord[]> {
-  if (!recursive) return promised((done) => store.children(nodeKey(path), done, caller));
+  if (!recursive) return promised((done) => store.children(nodeKey(path), done, caller, onLarge));
   // Without a revision, a read that a compaction overtakes would start again at a newer one.
-  const range = { ...subtree(path), revision: store.revision, limit: 0 };
+  const range = { ...subtree(path), revision: store.revision, limit: 0, onLarge };
   return (await promised<RangeResult>((done) => store.range(range, done, caller))).records;
 }
 
 /** Repeats a whole read, with its index, when the state at which it began is gone. */
-export async function restartIfOvertaken<T>(read: (attempt: number) => Promise<T>): Promise<T> {
+export async function restartIfOvertaken<T>(read: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await read(attempt);
+      return await read();
     } catch (error) {
       const isOvertaken = error instanceof CompactedError || error instanceof StoreReplacedError;
       if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
