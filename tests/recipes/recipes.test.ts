@@ -13,7 +13,7 @@ import {
 import { run } from '@quorate/ctl';
 import { type ServerProcess, stablePorts, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { eventually, http, resolverAt, startTarget } from './support.ts';
+import { currentSrvTargets, eventually, http, resolverAt, startTarget } from './support.ts';
 
 const [dnsPort] = (await stablePorts(1)) as [number];
 let server: ServerProcess;
@@ -513,7 +513,9 @@ describe('discovery', () => {
     await registry.register({ ...instance, id: 'b', port: 81 });
     await registry.register({ ...instance, id: 'c', address: 'fd00::10.0.0.1' });
     await eventually(async () => expect(await dns().resolveSrv('_web._tcp.test')).toHaveLength(3));
-    expect(await dns().resolveSrv('eu.web.test')).toMatchObject([{ name: 'a.web.test' }]);
+    await eventually(async () =>
+      expect(await currentSrvTargets(dnsPort, 'eu.web.test')).toEqual(['a.web.test']),
+    );
     expect(await dns().resolve4('web.test')).toEqual(['10.0.0.1']);
     expect(await dns().resolve6('web.test')).toEqual(['fd00::a00:1']);
     expect(await dns().resolveTxt('a.web.test')).toEqual([['v1 eu']]);

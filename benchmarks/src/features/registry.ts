@@ -59,8 +59,9 @@ export async function measureRegistryChecks(course: Course): Promise<string> {
       await using target = await startTarget();
       await using bed = await startRegistry(instances, { port: target.port, check: { type, intervalMs } });
       const before = await sample(bed.server);
-      const tookSec = (await timeMs(() => sleep(intervalMs))) / 1_000;
+      await sleep(intervalMs);
       const after = await sample(bed.server);
+      const tookSec = after.atSec - before.atSec;
       const probes = after.probes - before.probes;
       const cpuSec = after.cpuSec - before.cpuSec;
       const lagMs = (1_000 * (after.lagSec - before.lagSec)) / probes;
@@ -75,11 +76,16 @@ export async function measureRegistryChecks(course: Course): Promise<string> {
 async function sample({
   endpoint,
   pid,
-}: ServerProcess): Promise<Record<'probes' | 'lagSec' | 'cpuSec', number>> {
+}: ServerProcess): Promise<Record<'probes' | 'lagSec' | 'cpuSec' | 'atSec', number>> {
   const text = await (await fetch(`http://${endpoint}/metrics`)).text();
   const lag = (part: string): number =>
     Number(new RegExp(`^quorate_registry_check_lag_seconds_${part} (\\S+)`, 'm').exec(text)![1]);
-  return { probes: lag('count'), lagSec: lag('sum'), cpuSec: processUsage(pid).cpuSec };
+  return {
+    probes: lag('count'),
+    lagSec: lag('sum'),
+    cpuSec: processUsage(pid).cpuSec,
+    atSec: performance.now() / 1_000,
+  };
 }
 
 interface Bed extends AsyncDisposable {

@@ -38,7 +38,7 @@ export async function compareV2(course: Course): Promise<string> {
       const turns = servers.map((): Figures[] => []);
       for (let repeat = 0; repeat <= course.repeats; repeat++) {
         for (const [at, server] of servers.entries()) {
-          const endMs = performance.now() + TURN_MS * course.scale;
+          const endMs = performance.now() + Math.max(100, TURN_MS * course.scale);
           const next = (sent: number) => (performance.now() < endMs ? request(sent % keys) : null);
           turns[at]!.push(await load(server, clients, next));
         }

@@ -142,7 +142,8 @@ export function readBody(
 
 /**
  * Lets large bodies begin in turn. Read side by side, a burst of them would fill their account before one has
- * ended. A declared length is only a claim, so it gets nobody refused, and a body that stalls goes on without it.
+ * ended. A declared length is only a claim, so it gets nobody refused, and a body that stalls goes on without
+ * it.
  */
 function readInTurn(
   uploads: Budget,
