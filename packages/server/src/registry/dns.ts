@@ -6,7 +6,7 @@
  * a list that may be old serves a client better than none. Such an answer is marked as stale (RFC 8914). It
  * never says that a name does not exist, which another member may know better.
  */
-import { between, type KeyValue, type Kv, op, prefix } from '@quorate/client/internal';
+import { between, type KeySelector, type KeyValue, type Kv, op, prefix } from '@quorate/client/internal';
 import { WorkQueue } from '@quorate/runtime';
 import dns, { type Answer, type Packet, type PacketOpt, type Question } from 'dns-packet';
 import type { Zone } from '../config/registry.ts';
@@ -32,7 +32,6 @@ const EDNS_UDP_BYTES = 1232;
 const TCP_BYTES = 65_535;
 export const MAX_QUERY_BYTES = EDNS_UDP_BYTES;
 const MAX_RECORDS = 256;
-const LOCAL_PAGE = { serializable: true, limit: MAX_RECORDS };
 const MAX_CONCURRENT_LOOKUPS = 256;
 const LOOKUP_TIMEOUT_MS = 2_000;
 /** Shorter than a resolver's patience, so that a stale answer still reaches it. */
@@ -146,7 +145,7 @@ export class DnsResponder {
       let result =
         key === null
           ? answer([])
-          : await this.#queue.admitAsync(async () => answer(await this.#readSubtree(key)));
+          : await this.#queue.admitAsync(async () => answer(await this.#readLocally(key, prefix(`${key}/`))));
       if (result.rcode === Rcode.NXDOMAIN && tag !== null) {
         const tagged = await this.#readTagged(serviceKey, tag);
         result = await this.#queue.admitAsync(async () => answer(tagged));
@@ -171,9 +170,10 @@ export class DnsResponder {
     );
   }
 
-  /** @returns the keys at and below `key` */
-  async #readSubtree(key: string): Promise<KeyValue[]> {
-    const read = this.#kv.txn().do(op.get(key, LOCAL_PAGE), op.get(prefix(`${key}/`), LOCAL_PAGE));
+  /** It is a transaction even for one range, since a learner, which may be far behind, refuses those. */
+  async #readLocally(...selectors: KeySelector[]): Promise<KeyValue[]> {
+    const options = { serializable: true, limit: MAX_RECORDS };
+    const read = this.#kv.txn().do(...selectors.map((selector) => op.get(selector, options)));
     const { responses } = await read.commit({ timeoutMs: LOOKUP_TIMEOUT_MS });
     return responses.flatMap((response) => (response.kind === 'range' ? response.kvs : []));
   }
@@ -184,11 +184,11 @@ export class DnsResponder {
     let { key, end } = prefix(`${serviceKey}/`);
     for (let hasMore = true; hasMore && found.length < MAX_RECORDS;) {
       hasMore = await this.#queue.admitAsync(async () => {
-        const options = { ...LOCAL_PAGE, timeoutMs: LOOKUP_TIMEOUT_MS };
-        const { kvs, more } = await this.#kv.range(between(key, end), options);
-        found.push(...kvs.filter((kv) => hasTag(kv, tag)));
-        if (more) key = Buffer.concat([kvs.at(-1)!.key, Uint8Array.of(0)]);
-        return more;
+        const page = await this.#readLocally(between(key, end));
+        found.push(...page.filter((kv) => hasTag(kv, tag)));
+        if (page.length < MAX_RECORDS) return false;
+        key = Buffer.concat([page.at(-1)!.key, Uint8Array.of(0)]);
+        return true;
       });
     }
     return found.slice(0, MAX_RECORDS);
