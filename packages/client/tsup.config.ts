@@ -8,5 +8,6 @@ export default packageBuild({
     'src/borrowed-require.ts',
     'src/recipes/index.ts',
     'src/internal.ts',
+    'src/tools/index.ts',
   ],
 });

@@ -4,7 +4,7 @@ import { checkOptions, is, type Rules } from '../check-options.ts';
 import type { Client } from '../connect.ts';
 import { CALL_RULES, type CallOptions } from '../options.ts';
 import { printable } from '../printable.ts';
-import { keyAfter, prefixEnd, prefix as prefixRange, rangeContains } from '../range.ts';
+import { type KeyRange, keyAfter, prefixEnd, prefix as prefixRange, rangeContains } from '../range.ts';
 import { rangePages } from './range-pages.ts';
 import { callOptionsOf, checkSeparator } from './service.ts';
 
@@ -22,12 +22,23 @@ export interface ChildrenOptions extends CallOptions {
   readonly revision?: number | bigint;
   /** The `path` of a child. The list begins after it. */
   readonly after?: Bytes;
+  /**
+   * Lists and counts only this part of the prefix, such as what a user may read. It must lie under the
+   * prefix.
+   */
+  readonly within?: KeyRange;
+  /**
+   * The most keys to read in one call. A small number makes the first children of a large store come soonest.
+   */
+  readonly pageSize?: number;
 }
 
 const RULES: Rules<ChildrenOptions> = {
   separator: is.bytes,
   revision: is.integer,
   after: is.bytes,
+  within: is.object,
+  pageSize: is.positive,
   ...CALL_RULES,
 };
 
@@ -49,7 +60,7 @@ export async function* children(
 ): AsyncGenerator<Child, void, void> {
   checkOptions(options, RULES);
   const separator = checkSeparator(toBytes(options.separator ?? '/'));
-  const range = prefixRange(prefix);
+  const range = options.within ?? prefixRange(prefix);
   const resumeAt = (last: Uint8Array): Uint8Array | null => {
     const folder = folderOf(last, prefix.length, separator);
     if (folder === null) return keyAfter(last);
@@ -62,7 +73,7 @@ export async function* children(
   const request = { key, rangeEnd: range.end, revision: checkInt64(options.revision), keysOnly: true };
   // The latest child's `keys` counts it and all that follows, until the next child is known.
   let latest: Child | null = null;
-  for await (const page of rangePages(client, request, callOptionsOf(options), resumeAt)) {
+  for await (const page of rangePages(client, request, callOptionsOf(options), resumeAt, options.pageSize)) {
     let remaining = Number(page.count);
     for (const kv of page.kvs) {
       if (!latest?.isFolder || !equalBytes(latest.path, kv.key.subarray(0, latest.path.length))) {

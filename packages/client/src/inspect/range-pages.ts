@@ -17,6 +17,7 @@ const KEY_OVERHEAD = 200;
  * Reads a range of any size as wire messages, all at one revision.
  * @param request in key order and without filters by revision. Its `limit` applies to all pages together.
  * @param resumeAt chooses where the next page starts, and so may skip keys
+ * @param maxPageKeys keeps pages small for a reader that wants only the start of each
  * @throws ClientError COMPACTED if the revision is compacted before the last page
  */
 export async function* rangePages(
@@ -24,11 +25,12 @@ export async function* rangePages(
   request: Init<RangeRequest>,
   options: CallOptions = {},
   resumeAt: (lastKey: Uint8Array) => Uint8Array | null = keyAfter,
+  maxPageKeys: number = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<RangeResponse, void, void> {
   let { key, revision = 0n } = request;
   let left = Number(request.limit ?? 0) > 0 ? Number(request.limit) : Number.POSITIVE_INFINITY;
   for (let pageKeys = FIRST_PAGE_KEYS; ;) {
-    const limit = Math.min(pageKeys, left);
+    const limit = Math.min(pageKeys, left, maxPageKeys);
     const page = await client.call(Range, { ...request, key, revision, limit }, 'read', options);
     yield page;
     left -= page.kvs.length;
@@ -38,6 +40,6 @@ export async function* rangePages(
     key = next;
     if (revision <= 0n) revision = page.header?.revision ?? 0n;
     const bytes = page.kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length + KEY_OVERHEAD, 0);
-    pageKeys = Math.ceil(pageKeys * Math.min(2, PAGE_BYTES / bytes));
+    pageKeys = Math.ceil(limit * Math.min(2, PAGE_BYTES / bytes));
   }
 }

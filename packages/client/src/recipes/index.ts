@@ -12,4 +12,5 @@ export type { DeadLetter, DeadLetterOptions } from './queue/dead-letters.ts';
 export { QUEUES_PREFIX } from './queue/keys.ts';
 export { type DelayOptions, type PushOptions, Queue, type QueueStats } from './queue/queue.ts';
 export type { Delivery, TakeOptions } from './queue/take.ts';
+export { SERVICES_PREFIX } from './service-records.ts';
 export { ServiceRegistry } from './services.ts';

@@ -11,6 +11,7 @@ import type { Instance, Registration } from './instance.ts';
 import { Label, RegistrationSchema, text } from './schemas.ts';
 import { parseRecord, validate } from './validation.ts';
 
+/** Each service has a folder of keys below this prefix. */
 export const SERVICES_PREFIX = '/quorate/services/';
 
 export interface HealthRecord {

@@ -1,4 +1,5 @@
 /** member add, remove, update and promote. `member-replace.ts` combines them. */
+import { startEnvironment } from '@quorate/client/tools';
 import * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
@@ -31,28 +32,9 @@ export const add: Run = async (context, { args, flags }) => {
   });
   if (context.globals.string('write-out') === 'simple') {
     // The member that answered knows the new one; another may not yet.
-    context.io.stdout(`\n${startEnvironment(name, id, peerURLs, response.members)}`);
+    context.io.stdout(`\n${startEnvironment(name, id, peerURLs, response.members, quote)}`);
   }
 };
-
-/** The environment variables to start the new member with. */
-export function startEnvironment(
-  name: string,
-  id: bigint,
-  peerURLs: readonly string[],
-  members: readonly wire.Member[],
-): string {
-  const cluster = members.flatMap((member) =>
-    member.peerURLs.map((url) => `${member.ID === id ? name : member.name}=${url}`),
-  );
-  return [
-    `ETCD_NAME=${quote(name)}`,
-    `ETCD_INITIAL_CLUSTER=${quote(cluster.join(','))}`,
-    `ETCD_INITIAL_ADVERTISE_PEER_URLS=${quote(peerURLs.join(','))}`,
-    'ETCD_INITIAL_CLUSTER_STATE="existing"',
-    '',
-  ].join('\n');
-}
 
 export const remove: Run = async (context, { args }) => {
   const id = memberId(args);

@@ -15,16 +15,18 @@
  *
  * Run again after an interruption, it skips the steps that are done (`member-replace-progress.ts`).
  */
+
 import { ClientError } from '@quorate/client/core';
+import { startEnvironment } from '@quorate/client/tools';
 import type * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { hex } from '../go-values.ts';
+import { hex, quote } from '../go-values.ts';
 import { interruption } from '../interrupt.ts';
 import { readMetrics } from '../metrics.ts';
-import { listMembers, peerUrls, startEnvironment } from './member-change.ts';
+import { listMembers, peerUrls } from './member-change.ts';
 import { addCommand, lacksVoter, progressOf } from './member-replace-progress.ts';
 
 const { MemberAdd, MemberRemove, MemberPromote } = services['etcdserverpb.Cluster'];
@@ -79,7 +81,7 @@ export const replace: Run = async (context, { args, flags }) => {
       `Added member ${hex(id)} as learner. ${start}, with an empty data folder (and --wal-dir, if any) and:`,
     );
     say('');
-    say(startEnvironment(name, id, peerURLs, added.members));
+    say(startEnvironment(name, id, peerURLs, added.members, quote));
   }
   if (target?.isLearner ?? !lacksVoter(members)) {
     const why = target === undefined ? 'since no voter seems to be missing' : 'like the old one';

@@ -1,5 +1,6 @@
 /** Shows keys and values to people. Nothing in them can reach a terminal as a control sequence. */
 import { diff } from 'node:util';
+import { changedLines, type Edit } from '@quorate/client/tools';
 import { quote } from '../go-values.ts';
 import { decodeRaw } from '../raw-text.ts';
 import type { Paint } from './terminal.ts';
@@ -23,42 +24,21 @@ export function displayLines(value: Uint8Array): string[] {
 const linesOf = (value: Uint8Array): string[] => decodeRaw(value).split('\n');
 const escapeLine = (line: string): string => line.replace(UNPRINTABLE, (part) => quote(part).slice(1, -1));
 
-/** The cost of `util.diff` grows with the square of the lines, so a larger change is shown as a whole. */
-const MAX_COMPARED_LINES = 2000;
-const CONTEXT_LINES = 3;
-
-type Edit = readonly [sign: ' ' | '-' | '+', line: string];
-
 /** The changed lines with a few around them, as in a unified diff. Null stands for a missing key. */
 export function displayChange(before: Uint8Array | null, after: Uint8Array | null, paint: Paint): string {
-  const edits = editsBetween(before === null ? [] : linesOf(before), after === null ? [] : linesOf(after));
-  const isShown = (at: number): boolean =>
-    edits.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).some(([sign]) => sign !== ' ');
-  return edits
-    .map(([sign, line], at) => {
-      if (!isShown(at)) return at === 0 || isShown(at - 1) ? `${paint('dim', '  ...')}\n` : '';
+  const [from, to] = [before === null ? [] : linesOf(before), after === null ? [] : linesOf(after)];
+  return changedLines(from, to, compareLines)
+    .map((edit) => {
+      if (edit === null) return `${paint('dim', '  ...')}\n`;
+      const [sign, line] = edit;
       const text = `${sign} ${escapeLine(line)}`;
       return `${sign === ' ' ? text : paint(sign === '-' ? 'red' : 'green', text)}\n`;
     })
     .join('');
 }
 
-function editsBetween(before: readonly string[], after: readonly string[]): Edit[] {
-  const shorter = Math.min(before.length, after.length);
-  let [head, tail] = [0, 0];
-  while (head < shorter && before[head] === after[head]) head++;
-  while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
-  const [removed, added] = [before.slice(head, before.length - tail), after.slice(head, after.length - tail)];
-  const marked = (sign: Edit[0], lines: readonly string[]): Edit[] => lines.map((line) => [sign, line]);
-  const middle: Edit[] =
-    removed.length + added.length > MAX_COMPARED_LINES
-      ? [...marked('-', removed), ...marked('+', added)]
-      : diff(removed, added).map(([side, line]) => [side === 0 ? ' ' : side > 0 ? '-' : '+', line]);
-  return [
-    ...marked(' ', before.slice(0, head)),
-    ...middle,
-    ...marked(' ', before.slice(before.length - tail)),
-  ];
+function compareLines(removed: string[], added: string[]): Edit[] {
+  return diff(removed, added).map(([side, line]) => [side === 0 ? ' ' : side > 0 ? '-' : '+', line]);
 }
 
 /** `1 key`, `1,200 keys`. */

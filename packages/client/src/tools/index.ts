@@ -1,0 +1,13 @@
+/** @quorate/client/tools: what the command line and the console share. It is not a stable API. */
+export { jsonField } from '../bytes.ts';
+export { changedLines, type Edit } from './changed-lines.ts';
+export {
+  type ExportedKey,
+  type ExportRecord,
+  exportPages,
+  leaseName,
+  parseExportLine,
+} from './export-format.ts';
+export { Importer, type ImportStep, importBatches } from './import.ts';
+export { type RelayedStream, relayStream } from './relay.ts';
+export { startEnvironment } from './start-environment.ts';

@@ -1,0 +1,24 @@
+/** Streams for a program that passes on the messages of another client. */
+import type { Init, MethodDescriptor } from '@quorate/proto';
+import type { Client } from '../connect.ts';
+import type { ClientError } from '../errors.ts';
+import type { CallOptions } from '../options.ts';
+
+export interface RelayedStream<Q> {
+  send(request: Init<Q>): void;
+  pause(): void;
+  resume(): void;
+  cancel(): void;
+}
+
+/**
+ * Opens a call that streams both ways. It is not opened again after a failure: the other client does that.
+ */
+export async function relayStream<Q, R>(
+  { rpc }: Client,
+  method: MethodDescriptor<Q, R>,
+  listener: { onMessage(response: R): void; onEnd(error: ClientError | null): void },
+  options: CallOptions,
+): Promise<RelayedStream<Q>> {
+  return rpc.openStream(method, await rpc.route(options), options, listener);
+}
