@@ -69,7 +69,8 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   'packages/grpc-server': ['@quorate/runtime'],
   'packages/proto': [],
   'packages/client': ['@quorate/proto'],
-  'packages/ctl': ['@quorate/client', '@quorate/proto', '@quorate/offline'],
+  'packages/console': ['@quorate/client', '@quorate/proto'],
+  'packages/ctl': ['@quorate/client', '@quorate/console', '@quorate/proto', '@quorate/offline'],
   'packages/offline': [
     '@quorate/bbolt',
     '@quorate/mvcc',
@@ -80,6 +81,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   ],
   'packages/server': [
     '@quorate/client',
+    '@quorate/console',
     '@quorate/raft',
     '@quorate/wal',
     '@quorate/mvcc',
@@ -157,7 +159,7 @@ const SERVER_LAYERS = {
     ...['snapshots', 'consensus', 'cluster', 'integrity', 'member', 'node'],
   ],
   api: ['snapshot-file', 'services', 'diagnostics', 'http', 'threads'],
-  features: ['v2', 'registry', 'backup'],
+  features: ['v2', 'registry', 'backup', 'console'],
   wiring: ['wiring', 'server.ts', 'index.ts', 'internal.ts', 'testing.ts'],
 };
 
@@ -207,7 +209,7 @@ describe('the world is passed in', () => {
     /^packages\/mvcc\/src\/(backend\/|node\/)/,
     /^packages\/server\/src\/(\w+\/)?node\//,
     /^packages\/grpc-server\/src\//,
-    /^packages\/(client|ctl|proto|testing)\//,
+    /^packages\/(client|console|ctl|proto|testing)\//,
     /^(apps|examples|benchmarks)\//,
   ];
   const forbidden: readonly [name: string, pattern: RegExp][] = [

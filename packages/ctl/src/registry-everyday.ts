@@ -11,6 +11,14 @@ const level: FlagSpecs = {
 
 const commands: readonly Command[] = [
   {
+    name: 'console',
+    usage: '[options]',
+    summary: 'Serves the web console for the cluster on this machine',
+    description: 'Prints an address on 127.0.0.1 that has a secret in it, and runs until it is interrupted.',
+    flags: { port: { type: 'int', default: '0', help: 'the port to listen on (default: a free one)' } },
+    load: async () => (await import('./commands/console.ts')).serveConsole,
+  },
+  {
     name: 'diff',
     usage: '[options] --from <revision> | --at <time> <key> [range_end]',
     summary: 'Shows what changed in a key or prefix between two revisions or times',

@@ -8,6 +8,7 @@
 import { createGrpcServer, nodeEnv } from '@quorate/grpc-server';
 import { withBoundPort } from './config/advertise.ts';
 import type { ServerConfig } from './config/config.ts';
+import { announceConsole, startConsole } from './console/start.ts';
 import { startDiagnostics } from './diagnostics/diagnostics.ts';
 import { DomainError } from './errors.ts';
 import { createHttpFront, type HttpFrontConfig } from './http/front.ts';
@@ -114,8 +115,12 @@ async function serve(
       limits: transportLimits(config),
       onRefusal: (refusal) => refusals.add(refusal),
     };
+    const webConsole = startConsole(member, config, world.build);
+    const http = httpConfig(config);
     const front = createHttpFront(member, diagnostics.requests, {
-      ...httpConfig(config),
+      ...http,
+      access: { ...http.access, isMemberOrigin: webConsole?.isMemberOrigin },
+      restrict: webConsole?.restrict,
       transport: everywhere,
       hasStalledThread: (): boolean => threads?.hasStalledThread ?? false,
     });
@@ -152,6 +157,7 @@ async function serve(
     front.addMetrics(diagnostics);
     if (backup !== null) server.add(backup);
     server.add(v2);
+    if (webConsole !== null) server.add(webConsole);
     front.addMetrics(tls);
     if (threads !== null) front.addMetrics(threads);
     // From here on it closes all the others.
@@ -167,6 +173,7 @@ async function serve(
     if (member.config.clientUrls === null) await advertiseBoundPorts(server, config);
     checkRunning(member);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
+    if (webConsole !== null) announceConsole(env, config, server);
     prepareSoon(server.member, front, world);
     startWarming(member, config);
     return server;

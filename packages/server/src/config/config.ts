@@ -36,6 +36,7 @@ export interface ServerConfig extends ClusterConfig {
   /** More listeners for health and metrics. */
   readonly listenMetricsUrls: readonly EndpointUrl[];
   readonly enableGateway: boolean;
+  readonly console: 'on' | 'read-only' | 'off';
   readonly enableV2: boolean;
   /** `--client-cert-auth`: the common name of a verified client certificate may stand for a user. */
   readonly clientCertAuth: boolean;
@@ -133,6 +134,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     listenClientUrls,
     listenClientHttpUrls: bindUrls(settings, 'listen-client-http-urls'),
     listenMetricsUrls: bindUrls(settings, 'listen-metrics-urls'),
+    console: settings.string('console') as ServerConfig['console'],
     enableV2: settings.bool('enable-v2'),
     enableGateway: settings.bool('enable-grpc-gateway'),
     registry: registryConfig(settings),

@@ -82,6 +82,7 @@ const GROUPS = {
     'socket-reuse-address': ignored('bool', 'false', 'SO_REUSEADDR is always set.',
       'socket-options.reuse-address'),
     'enable-grpc-gateway': used('bool', 'true', 'Serve the JSON gateway.'),
+    console: used('choice', 'on', 'The web console at /console: "on", "read-only" or "off".'),
     'raft-read-timeout': ignored('duration', '5s',
       'The timeouts of peer connections follow --election-timeout.', null),
     'raft-write-timeout': ignored('duration', '5s',
@@ -300,6 +301,7 @@ export type FlagName<Kind extends FlagKind = FlagKind> = {
 export const CHOICES: Readonly<Record<string, readonly string[]>> = {
   'initial-cluster-state': ['new', 'existing'],
   'discovery-fallback': ['exit'],
+  console: ['on', 'read-only', 'off'],
 };
 
 /** Flags from before etcd 2.0. They take no value and are ignored with a warning. */

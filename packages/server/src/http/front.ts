@@ -14,6 +14,7 @@ import {
   createGrpcServer,
   type GrpcServer,
   type GrpcServerOptions,
+  type HandlerTable,
   type HttpHandOver,
   nodeHttpHandOver,
 } from '@quorate/grpc-server';
@@ -39,6 +40,8 @@ export interface HttpFrontConfig {
   readonly hasMetricsListeners: boolean;
   readonly enableGateway: boolean;
   readonly access: AccessRules;
+  /** Narrows what the gateway may call. */
+  readonly restrict?: ((handlers: HandlerTable) => HandlerTable) | undefined;
   readonly extensiveMetrics: boolean;
   readonly maxMessageBytes: number;
   /** See `Health`. */
@@ -102,7 +105,7 @@ export function createHttpFront(
     const { createHttpApp } = await import('./app.ts');
     await yieldToEventLoop(env);
     const { access, maxMessageBytes, enableGateway } = config;
-    const { handlers } = requests;
+    const handlers = config.restrict?.(requests.handlers) ?? requests.handlers;
     const gateway = {
       handlers,
       env,

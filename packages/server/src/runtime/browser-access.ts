@@ -16,6 +16,8 @@ export interface AccessRules {
   readonly origins: readonly string[];
   /** The URLs that this member advertises to clients. By default, browsers may use their names. */
   readonly ownUrls?: readonly string[];
+  /** Whether an origin is that of another member's console. Such a page is served like our own. */
+  readonly isMemberOrigin?: ((origin: string) => boolean) | undefined;
   /** `--client-cert-auth`: callers may expect their certificate to log them in. */
   readonly clientCertAuth?: boolean;
 }
@@ -41,8 +43,10 @@ export class Access {
   readonly #hosts: ReadonlySet<string>;
   readonly #origins: ReadonlySet<string | null>;
   readonly #ownNames: ReadonlySet<string | undefined>;
+  readonly #isMemberOrigin: (origin: string) => boolean;
 
-  constructor({ hosts, origins, ownUrls = [] }: AccessRules) {
+  constructor({ hosts, origins, ownUrls = [], isMemberOrigin = () => false }: AccessRules) {
+    this.#isMemberOrigin = isMemberOrigin;
     this.#hosts = new Set(hosts);
     this.#origins = new Set(origins.map((origin) => (origin === '*' ? origin : parseOrigin(origin))));
     this.#ownNames = new Set(ownUrls.map((url) => URL.parse(url)?.hostname));
@@ -73,7 +77,7 @@ export class Access {
   responseHeaders(request: IncomingMessage): Fields {
     const { origin } = request.headers;
     const allowed = this.#origins.has('*') ? '*' : origin;
-    if (allowed === undefined || !this.#origins.has(allowed))
+    if (allowed === undefined || !(this.#origins.has(allowed) || this.#isMemberOrigin(allowed)))
       return mayBeBrowser(request) ? NO_EMBEDDING : [];
     return [
       ['Access-Control-Allow-Methods', CORS_METHODS],
@@ -101,7 +105,7 @@ export class Access {
       const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document';
       return site === undefined || site === 'none' || isLink;
     }
-    if (origin !== '*' && this.#origins.has(origin)) return true;
+    if ((origin !== '*' && this.#origins.has(origin)) || this.#isMemberOrigin(origin)) return true;
     return host !== '' && (origin === `http://${host}` || origin === `https://${host}`);
   }
 }

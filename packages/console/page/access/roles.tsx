@@ -1,0 +1,180 @@
+import { type Access, oneKey, type Permission, prefix, type Role } from '@quorate/client/web';
+import { Plus, ShieldCheck } from 'lucide-preact';
+import type { VNode } from 'preact';
+import { bytesOf, spanOf, spanText, typedKey } from '../lib/keys.ts';
+import { t } from '../lib/preferences.ts';
+import { mayAdminister } from '../lib/session.ts';
+import { Await, Button, Card, Empty, Field, Select, Table } from '../ui/parts.tsx';
+import { type Accounts, useAccounts } from './accounts.ts';
+import { askChange, Grant } from './change.tsx';
+
+export function accessText(access: Access): string {
+  return { read: t('Read', '读'), write: t('Write', '写'), readwrite: t('Read and write', '读写') }[access];
+}
+
+export function Roles(): VNode {
+  return (
+    <Card
+      title={t('Roles', '角色')}
+      actions={
+        mayAdminister() && (
+          <Button icon={Plus} onClick={askAdd}>
+            {t('Add a role', '添加角色')}
+          </Button>
+        )
+      }
+    >
+      <Await of={useAccounts()}>
+        {(accounts) =>
+          accounts.roles.length === 0 ? (
+            <Empty icon={ShieldCheck} title={t('There are no roles', '没有角色')}>
+              <p>{t('A role lets its users read or write some keys.', '角色允许其用户读写某些键。')}</p>
+            </Empty>
+          ) : (
+            <RoleTable {...accounts} />
+          )
+        }
+      </Await>
+    </Card>
+  );
+}
+
+function RoleTable({ users, roles }: Accounts): VNode {
+  const usersOf = (role: string): string[] =>
+    users.filter((user) => user.roles.includes(role)).map(({ name }) => name);
+  return (
+    <Table
+      label={t('Roles', '角色')}
+      rows={roles}
+      id={({ name }) => name}
+      columns={[
+        { title: t('Role', '角色'), cell: ({ name }) => <strong>{name}</strong> },
+        { title: t('Permissions', '权限'), kind: 'wide', cell: (role) => <Permissions {...role} /> },
+        {
+          title: t('Users', '用户'),
+          kind: 'number',
+          cell: ({ name }) => <span title={usersOf(name).join(', ')}>{usersOf(name).length}</span>,
+        },
+        mayAdminister() && {
+          title: t('Actions', '操作'),
+          kind: 'actions',
+          cell: ({ name }) =>
+            name !== 'root' && (
+              <>
+                <Button kind="quiet" onClick={() => askGrant(name)}>
+                  {t('Add a permission', '添加权限')}
+                </Button>
+                <Button kind="quiet" onClick={() => askDelete(name, usersOf(name))}>
+                  {t('Delete', '删除')}
+                </Button>
+              </>
+            ),
+        },
+      ]}
+    />
+  );
+}
+
+function Permissions({ name, permissions }: Role): VNode {
+  if (name === 'root')
+    return <span>{t('Everything, including users and members', '所有权限，包括管理用户和成员')}</span>;
+  return (
+    <ul class="grants">
+      {permissions.map((permission) => {
+        const keys = spanText(spanOf(permission.range));
+        return (
+          <Grant key={keys} label={keys} onRevoke={mayAdminister() && (() => askRevoke(name, permission))}>
+            <span class="muted">{accessText(permission.access)}</span>
+            <span class="mono">{keys}</span>
+          </Grant>
+        );
+      })}
+      {permissions.length === 0 && <li class="muted">{t('None', '无')}</li>}
+    </ul>
+  );
+}
+
+function askAdd(): void {
+  const body = <Field label={t('Name', '名称')} name="name" required />;
+  askChange({ title: t('Add a role', '添加角色'), body, action: t('Add', '添加') }, (auth, answers) =>
+    auth.addRole(answers('name')),
+  );
+}
+
+function askGrant(role: string): void {
+  const body = (
+    <>
+      <Select
+        label={t('Access', '访问方式')}
+        name="access"
+        options={(['read', 'write', 'readwrite'] as const).map((access) => [access, accessText(access)])}
+      />
+      <Field
+        label={t('Keys', '键')}
+        name="keys"
+        class="mono"
+        placeholder="/app/*"
+        hint={t(
+          'With * at the end, all keys that begin like that. Without it, one key.',
+          '以 * 结尾表示具有该前缀的所有键，否则表示单个键。',
+        )}
+        required
+      />
+    </>
+  );
+  askChange(
+    { title: t(`Add a permission to ${role}`, `为 ${role} 添加权限`), body, action: t('Add', '添加') },
+    (auth, answers) => {
+      const text = answers('keys');
+      const key = bytesOf(typedKey(text.replace(/\*$/, '')));
+      return auth.grantPermission(
+        role,
+        answers('access') as Access,
+        text.endsWith('*') ? prefix(key) : oneKey(key),
+      );
+    },
+  );
+}
+
+function askRevoke(role: string, { range }: Permission): void {
+  const keys = spanText(spanOf(range));
+  const body = (
+    <p>
+      {t(
+        'Its users lose that access at once, unless another role gives it.',
+        '除非其他角色也授予此权限，否则其用户将立即失去访问权。',
+      )}
+    </p>
+  );
+  askChange(
+    {
+      title: t(`Take ${keys} from the role ${role}?`, `撤销角色 ${role} 对 ${keys} 的权限？`),
+      body,
+      action: t('Revoke', '撤销'),
+      isDangerous: true,
+    },
+    (auth) => auth.revokePermission(role, range),
+  );
+}
+
+function askDelete(role: string, users: readonly string[]): void {
+  const body = (
+    <p>
+      {users.length === 0
+        ? t('No user has it.', '没有用户拥有此角色。')
+        : t(
+            `These users lose its permissions at once: ${users.join(', ')}.`,
+            `以下用户将立即失去其权限：${users.join('、')}。`,
+          )}
+    </p>
+  );
+  askChange(
+    {
+      title: t(`Delete the role ${role}?`, `删除角色 ${role}？`),
+      body,
+      action: t('Delete', '删除'),
+      isDangerous: true,
+    },
+    (auth) => auth.deleteRole(role),
+  );
+}

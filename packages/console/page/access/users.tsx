@@ -1,0 +1,190 @@
+import type { User } from '@quorate/client/web';
+import { Plus, Users as UsersIcon } from 'lucide-preact';
+import type { VNode } from 'preact';
+import { t } from '../lib/preferences.ts';
+import { mayAdminister, session } from '../lib/session.ts';
+import { Await, Button, Card, Empty, Field, Select, Table } from '../ui/parts.tsx';
+import { type Accounts, useAccounts } from './accounts.ts';
+import { askChange, Grant } from './change.tsx';
+
+export function Users(): VNode {
+  return (
+    <Card
+      title={t('Users', '用户')}
+      actions={
+        mayAdminister() && (
+          <Button icon={Plus} onClick={askAdd}>
+            {t('Add a user', '添加用户')}
+          </Button>
+        )
+      }
+    >
+      <Await of={useAccounts()}>
+        {(accounts) =>
+          accounts.users.length === 0 ? (
+            <Empty icon={UsersIcon} title={t('There are no users', '没有用户')}>
+              <p>
+                {t(
+                  'Begin with one named root, and grant it the role root.',
+                  '请先创建 root 用户并授予 root 角色。',
+                )}
+              </p>
+            </Empty>
+          ) : (
+            <UserTable {...accounts} />
+          )
+        }
+      </Await>
+    </Card>
+  );
+}
+
+/** The cluster would refuse to take away its last way in. */
+const isLocked = (user: string): boolean => user === 'root' && session().isAuthEnabled;
+
+function UserTable({ users, roles }: Accounts): VNode {
+  const names = [...new Set([...roles.map(({ name }) => name), 'root'])];
+  return (
+    <Table
+      label={t('Users', '用户')}
+      rows={users}
+      id={({ name }) => name}
+      columns={[
+        { title: t('User', '用户'), cell: ({ name }) => <strong>{name}</strong> },
+        {
+          title: t('Roles', '角色'),
+          kind: 'wide',
+          cell: (user) => (
+            <ul class="grants">
+              {user.roles.map((role) => (
+                <Grant
+                  key={role}
+                  label={role}
+                  onRevoke={
+                    mayAdminister() &&
+                    !(role === 'root' && isLocked(user.name)) &&
+                    (() => askRevoke(user.name, role))
+                  }
+                >
+                  {role}
+                </Grant>
+              ))}
+              {user.roles.length === 0 && <li class="muted">{t('None', '无')}</li>}
+            </ul>
+          ),
+        },
+        mayAdminister() && {
+          title: t('Actions', '操作'),
+          kind: 'actions',
+          cell: (user) => (
+            <Actions user={user} missing={names.filter((name) => !user.roles.includes(name))} />
+          ),
+        },
+      ]}
+    />
+  );
+}
+
+function Actions({ user: { name }, missing }: { user: User; missing: readonly string[] }): VNode {
+  return (
+    <>
+      {missing.length > 0 && (
+        <Button kind="quiet" onClick={() => askGrant(name, missing)}>
+          {t('Grant a role', '授予角色')}
+        </Button>
+      )}
+      <Button kind="quiet" onClick={() => askPassword(name)}>
+        {t('Password', '密码')}
+      </Button>
+      <Button kind="quiet" disabled={isLocked(name)} onClick={() => askDelete(name)}>
+        {t('Delete', '删除')}
+      </Button>
+    </>
+  );
+}
+
+function askAdd(): void {
+  const body = (
+    <>
+      <Field label={t('Name', '名称')} name="name" required />
+      <Field
+        label={t('Password', '密码')}
+        name="password"
+        type="password"
+        autocomplete="new-password"
+        hint={t(
+          'Leave it empty for a user who is known only by a client certificate.',
+          '仅通过客户端证书识别的用户可留空。',
+        )}
+      />
+    </>
+  );
+  askChange({ title: t('Add a user', '添加用户'), body, action: t('Add', '添加') }, (auth, answers) =>
+    auth.addUser(answers('name'), answers('password') || null),
+  );
+}
+
+function askGrant(user: string, roles: readonly string[]): void {
+  const body = <Select label={t('Role', '角色')} name="role" options={roles.map((role) => [role, role])} />;
+  askChange(
+    { title: t(`Grant a role to ${user}`, `为 ${user} 授予角色`), body, action: t('Grant', '授予') },
+    (auth, answers) => auth.grantRole(user, answers('role')),
+  );
+}
+
+function askRevoke(user: string, role: string): void {
+  const body = (
+    <p>
+      {t(
+        'The user loses its permissions at once, and watches that depend on them end.',
+        '该用户将立即失去此角色的权限，依赖这些权限的监视将结束。',
+      )}
+    </p>
+  );
+  askChange(
+    {
+      title: t(`Take the role ${role} from ${user}?`, `撤销 ${user} 的角色 ${role}？`),
+      body,
+      action: t('Revoke', '撤销'),
+      isDangerous: true,
+    },
+    (auth) => auth.revokeRole(user, role),
+  );
+}
+
+function askPassword(user: string): void {
+  const body = (
+    <Field
+      label={t('New password', '新密码')}
+      name="password"
+      type="password"
+      autocomplete="new-password"
+      hint={t('Clients that use the old one are logged out.', '使用旧密码的客户端将被登出。')}
+      required
+    />
+  );
+  askChange(
+    { title: t(`Change the password of ${user}`, `修改 ${user} 的密码`), body, action: t('Change', '修改') },
+    (auth, answers) => auth.changePassword(user, answers('password')),
+  );
+}
+
+function askDelete(user: string): void {
+  const body = (
+    <p>
+      {t(
+        'Its clients are refused at once. The keys that it wrote stay.',
+        '其客户端将立即被拒绝，它写入的键会保留。',
+      )}
+    </p>
+  );
+  askChange(
+    {
+      title: t(`Delete the user ${user}?`, `删除用户 ${user}？`),
+      body,
+      action: t('Delete', '删除'),
+      isDangerous: true,
+    },
+    (auth) => auth.deleteUser(user),
+  );
+}

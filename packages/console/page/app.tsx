@@ -1,0 +1,145 @@
+/** The frame around every page: navigation, the state of the connection, and the login. */
+import {
+  Activity,
+  FolderTree,
+  History,
+  Languages,
+  LogOut,
+  type LucideIcon,
+  Moon,
+  Server,
+  ShieldCheck,
+  Sun,
+  Workflow,
+} from 'lucide-preact';
+import type { VNode } from 'preact';
+import { useEffect, useErrorBoundary } from 'preact/hooks';
+import { Login } from './access/login.tsx';
+import { AccessPage } from './access/page.tsx';
+import { ClusterPage } from './cluster/page.tsx';
+import { CoordinationPage } from './coordination/page.tsx';
+import { HistoryPage } from './history.tsx';
+import icon from './icon.svg';
+import { KeysPage } from './keys/page.tsx';
+import { choose, language, t, theme } from './lib/preferences.ts';
+import { link, route } from './lib/route.ts';
+import { current, health, logOut } from './lib/session.ts';
+import { LivePage } from './live.tsx';
+import { Dialogs } from './ui/dialog.tsx';
+import { Badge, Button, Failure, Notice } from './ui/parts.tsx';
+
+type Page = readonly [name: string, title: string, icon: LucideIcon, view: () => VNode];
+
+const pages = (): Page[] => [
+  ['keys', t('Keys', '键'), FolderTree, KeysPage],
+  ['history', t('History', '历史'), History, HistoryPage],
+  ['live', t('Live', '实时'), Activity, LivePage],
+  ['coordination', t('Coordination', '协调'), Workflow, CoordinationPage],
+  ['cluster', t('Cluster', '集群'), Server, ClusterPage],
+  ['access', t('Access', '权限'), ShieldCheck, AccessPage],
+];
+
+export function App(): VNode {
+  const [selected, title, , View] = pages().find(([name]) => name === route.value.page) ?? pages()[0]!;
+  const asksLogin = health.value === 'login';
+  useEffect(() => {
+    document.title = `${title} · Quorate`;
+  }, [title]);
+  return (
+    <>
+      <header class="side">
+        <a class="brand" href={link('keys')}>
+          <img src={icon} alt="" width={26} height={26} />
+          Quorate
+        </a>
+        <nav aria-label={t('Pages', '页面')}>
+          {pages().map(([name, text, Icon]) => (
+            <a key={name} href={link(name)} aria-current={name === selected ? 'page' : undefined}>
+              <Icon size={18} strokeWidth={1.75} aria-hidden="true" />
+              {text}
+            </a>
+          ))}
+        </nav>
+        <Footer />
+      </header>
+      <main>
+        <Outage />
+        {asksLogin && <Login />}
+        {/* The page stays behind a login, so that an expired token does not cost an unsaved edit. */}
+        {current.value !== null && (
+          <div class="page" hidden={asksLogin} key={`${selected} ${current.value.user}`}>
+            <Guarded view={View} />
+          </div>
+        )}
+        <Dialogs />
+      </main>
+    </>
+  );
+}
+
+function Guarded({ view: View }: { view: () => VNode }): VNode {
+  const [error, reset] = useErrorBoundary();
+  useEffect(() => void (error && reset()), [route.value]);
+  return error ? <Failure error={error} /> : <View />;
+}
+
+function Outage(): VNode | null {
+  if (health.value === 'offline')
+    return (
+      <Notice tone="bad">
+        <strong>{t('The cluster cannot be reached.', '无法连接到集群。')}</strong>{' '}
+        {t(
+          'What you see may be out of date. The page keeps trying, and goes on by itself.',
+          '当前内容可能已过时。页面会不断重试并自动恢复。',
+        )}
+      </Notice>
+    );
+  if (health.value !== 'no-leader') return null;
+  return (
+    <Notice tone="warning">
+      <strong>{t('The cluster has no leader.', '集群没有领导者。')}</strong>{' '}
+      {t(
+        'Reads and writes wait until more than half of the members are up and can reach each other.',
+        '在过半成员恢复并能互相通信之前，读写都会等待。',
+      )}
+    </Notice>
+  );
+}
+
+function Footer(): VNode {
+  const { user, isLoggedIn, site } = current.value ?? {};
+  const [tone, state] = {
+    starting: ['plain', t('Connecting', '连接中')],
+    ok: ['good', t('Connected', '已连接')],
+    login: ['plain', t('Not logged in', '未登录')],
+    'no-leader': ['warning', t('No leader', '无领导者')],
+    offline: ['bad', t('Offline', '已断开')],
+  }[health.value];
+  const [isDark, isChinese] = [theme.value === 'dark', language.value === 'zh'];
+  return (
+    <div class="foot">
+      <div class="who">
+        <span class={`dot ${tone}`} />
+        <span class="state">{health.value === 'ok' && user ? user : state}</span>
+        {site?.isReadOnly && <Badge>{t('Read-only', '只读')}</Badge>}
+      </div>
+      <div class="actions">
+        <Button
+          kind="quiet"
+          icon={Languages}
+          label={isChinese ? 'English' : '中文'}
+          onClick={() => choose('language', isChinese ? 'en' : 'zh')}
+        />
+        <Button
+          kind="quiet"
+          icon={isDark ? Sun : Moon}
+          label={isDark ? t('Light theme', '浅色主题') : t('Dark theme', '深色主题')}
+          onClick={() => choose('theme', isDark ? 'light' : 'dark')}
+        />
+        {isLoggedIn && (
+          <Button kind="quiet" icon={LogOut} label={t('Log out', '退出登录')} onClick={logOut} />
+        )}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,141 @@
+/** The questions before a change of the leader or of the members. */
+
+import { startEnvironment } from '@quorate/client/tools';
+import { services } from '@quorate/proto';
+import { t } from '../lib/preferences.ts';
+import { memberClient, session } from '../lib/session.ts';
+import { ask } from '../ui/dialog.tsx';
+import { Field, Notice } from '../ui/parts.tsx';
+import type { ClusterState, MemberState } from './state.ts';
+
+const { MemberAdd, MemberRemove, MemberPromote } = services['etcdserverpb.Cluster'];
+const { MoveLeader } = services['etcdserverpb.Maintenance'];
+
+export function askLead(member: MemberState, leader: MemberState): void {
+  ask({
+    title: t(`Make ${member.title} the leader?`, `将 ${member.title} 设为领导者？`),
+    body: (
+      <p>
+        {t(
+          `${leader.title} hands over the lead. Writes wait for that moment, and none that was acknowledged is lost.`,
+          `${leader.title} 将移交领导权。写入会短暂等待，已确认的写入不会丢失。`,
+        )}
+      </p>
+    ),
+    action: t('Make leader', '设为领导者'),
+    async run() {
+      await memberClient(leader).call(MoveLeader, { targetID: member.id }, 'write');
+      return t(`${member.title} leads now.`, `${member.title} 现在是领导者。`);
+    },
+  });
+}
+
+export function askAdd(): void {
+  ask({
+    title: t('Add a member', '添加成员'),
+    body: (
+      <>
+        <p>
+          {t(
+            'It joins as a learner, which has no vote, so the cluster is safe even if it never starts. Promote it once it has caught up.',
+            '它将以没有投票权的学习者身份加入，即使始终未启动也不影响集群。待其追上进度后再提升。',
+          )}
+        </p>
+        <Field label={t('Name', '名称')} name="name" pattern="[\w.\-]+" required />
+        <Field
+          label={t('Peer URL', '对等 URL')}
+          name="url"
+          type="url"
+          placeholder="https://10.0.0.4:2380"
+          required
+        />
+      </>
+    ),
+    action: t('Add', '添加'),
+    async run(answers) {
+      const peerURLs = [answers('url')];
+      const { member, members } = await session().client.call(
+        MemberAdd,
+        { peerURLs, isLearner: true },
+        'write',
+      );
+      ask({
+        title: t('Now start the new member', '现在启动新成员'),
+        body: (
+          <>
+            <p>
+              {t(
+                'Give it an empty data folder, and these variables beside its other settings:',
+                '请使用空的数据目录，并在其他配置之外加上以下变量：',
+              )}
+            </p>
+            <pre class="card code plain">
+              {startEnvironment(answers('name'), member!.ID, peerURLs, members, JSON.stringify)}
+            </pre>
+          </>
+        ),
+        action: t('Done', '完成'),
+        isWide: true,
+        run: async () => undefined,
+      });
+      return undefined;
+    },
+  });
+}
+
+export function askPromote(member: MemberState): void {
+  ask({
+    title: t(`Give ${member.title} a vote?`, `授予 ${member.title} 投票权？`),
+    body: (
+      <p>
+        {t(
+          'It then counts towards the majority that every write needs. The cluster refuses this while the member is still catching up.',
+          '此后它将计入每次写入所需的多数。若其尚未追上进度，集群会拒绝此操作。',
+        )}
+      </p>
+    ),
+    action: t('Promote', '提升'),
+    async run() {
+      await session().client.call(MemberPromote, { ID: member.id }, 'write');
+      return t(`${member.title} has a vote now.`, `${member.title} 已获得投票权。`);
+    },
+  });
+}
+
+export function askRemove(member: MemberState, { members }: ClusterState): void {
+  const voters = members.filter(({ id, isLearner }) => id !== member.id && !isLearner);
+  const [answering, needed] = [
+    voters.filter(({ status }) => status).length,
+    Math.floor(voters.length / 2) + 1,
+  ];
+  ask({
+    title: t(`Remove ${member.title} from the cluster?`, `从集群中移除 ${member.title}？`),
+    body: (
+      <>
+        <p>
+          {t(
+            'It stops for good, and can come back only as a new member with an empty data folder.',
+            '它将永久停止，之后只能以空数据目录的新成员身份重新加入。',
+          )}
+        </p>
+        <Notice tone={answering > needed ? 'info' : 'warning'}>
+          {t(
+            `Afterwards a write needs ${needed} of ${voters.length} voters, and ${answering} of them answer now.`,
+            `之后每次写入需要 ${voters.length} 个投票成员中的 ${needed} 个，目前有 ${answering} 个有响应。`,
+          )}
+        </Notice>
+        <Field
+          label={t(`Type ${member.title} to confirm`, `输入 ${member.title} 以确认`)}
+          pattern={RegExp.escape(member.title)}
+          required
+        />
+      </>
+    ),
+    action: t('Remove', '移除'),
+    isDangerous: true,
+    async run() {
+      await session().client.call(MemberRemove, { ID: member.id }, 'write');
+      return t(`${member.title} is removed.`, `${member.title} 已移除。`);
+    },
+  });
+}

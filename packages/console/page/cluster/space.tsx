@@ -1,0 +1,151 @@
+/** What fills the store: by prefix, by key and by user. */
+import type { Space, Usage } from '@quorate/client/web';
+import type { ComponentChildren, VNode } from 'preact';
+import { count, keyCount, size } from '../lib/format.ts';
+import { bytesOf, covers, foldersOf, type Key, keyOf, prefixSpan, shown } from '../lib/keys.ts';
+import { useLoad } from '../lib/load.ts';
+import { t } from '../lib/preferences.ts';
+import { link, route } from '../lib/route.ts';
+import { session } from '../lib/session.ts';
+import { Await, Bar, Card, KeyLink, Table } from '../ui/parts.tsx';
+
+const TIMEOUT_MS = 60_000;
+
+const isReadable = (prefix: Key): boolean => covers(session().rights.readable, prefixSpan(prefix));
+const bytesIn = ({ liveBytes, historyBytes }: Space): number => liveBytes + (historyBytes ?? 0);
+
+export function SpaceByPrefix(): VNode {
+  const { prefix = '' } = route.value.parameters;
+  if (isReadable(prefix)) return <Spaces key={prefix} start={prefix} />;
+  const prefixes = session()
+    .rights.readable.map(({ start }) => start)
+    .filter(isReadable);
+  return (
+    <Card title={t('Choose a prefix that you may read', '选择一个你可读取的前缀')}>
+      <ul class="lines pad">
+        {prefixes.map((each) => (
+          <li key={each}>
+            <a class="mono" href={link('cluster/space', { prefix: each })}>
+              {shown(each)}
+            </a>
+          </li>
+        ))}
+        {prefixes.length === 0 && <li class="muted">{t('None', '无')}</li>}
+      </ul>
+    </Card>
+  );
+}
+
+function Spaces({ start }: { start: Key }): VNode {
+  const loaded = useLoad<Usage>([start], async ({ client, signal }) => {
+    const read = (prefix: Uint8Array): Promise<Usage> =>
+      client.inspect.usage(prefix, { signal, timeoutMs: TIMEOUT_MS });
+    const usage = await read(bytesOf(start));
+    // Where all keys begin with a slash, the first level says nothing.
+    const isOneFolder = start === '' && usage.children.length === 1 && keyOf(usage.children[0]!.name) === '/';
+    return isOneFolder ? await read(bytesOf('/')) : usage;
+  });
+  const folders = ['', ...foldersOf(start)].filter((folder) => folder !== start && isReadable(folder));
+  const title = (
+    <span class="path">
+      {folders.map((folder, at) => (
+        <a key={folder} class={folder ? 'mono' : 'root'} href={link('cluster/space', { prefix: folder })}>
+          {shown(folder.slice(folders[at - 1]?.length)) || t('All keys', '所有键')}
+        </a>
+      ))}
+      {start === '' ? (
+        t('All keys', '所有键')
+      ) : (
+        <span class="mono">{shown(start.slice(folders.at(-1)?.length))}</span>
+      )}
+    </span>
+  );
+  const child = (name: Key): VNode =>
+    name.endsWith('/') && name !== start ? (
+      <a class="mono" href={link('cluster/space', { prefix: name })}>
+        {shown(name)}
+      </a>
+    ) : (
+      <KeyLink name={name} />
+    );
+  return (
+    <Await of={loaded}>
+      {({ total, children, more, largestKeys, writers }) => (
+        <>
+          <Card
+            title={title}
+            actions={
+              <span class="muted">
+                {keyCount(total.keys)} · {size(bytesIn(total))}
+              </span>
+            }
+          >
+            <SpaceTable title={t('Prefix', '前缀')} rows={children} total={total} name={child} />
+            {more && <p class="card-foot">{t('Only the largest are listed.', '仅列出最大的几项。')}</p>}
+          </Card>
+          <div class="grid">
+            <Card title={t('Largest keys', '最大的键')}>
+              <Table
+                label={t('Largest keys', '最大的键')}
+                rows={largestKeys.slice(0, 10)}
+                id={({ name }) => keyOf(name)}
+                columns={[
+                  { title: t('Key', '键'), kind: 'wide', cell: ({ name }) => <KeyLink name={keyOf(name)} /> },
+                  { title: t('Size', '大小'), kind: 'number', cell: ({ liveBytes }) => size(liveBytes) },
+                ]}
+              />
+            </Card>
+            {writers !== null && (
+              <Card title={t('Who wrote it', '写入者')}>
+                <SpaceTable
+                  title={t('User', '用户')}
+                  rows={writers}
+                  name={(name) => shown(name) || <span class="muted">{t('No user', '无用户')}</span>}
+                />
+              </Card>
+            )}
+          </div>
+        </>
+      )}
+    </Await>
+  );
+}
+
+function SpaceTable({
+  title,
+  rows,
+  total,
+  name,
+}: {
+  title: string;
+  rows: readonly Space[];
+  total?: Space;
+  name: (name: Key) => ComponentChildren;
+}): VNode {
+  return (
+    <Table
+      label={title}
+      rows={rows}
+      id={(row) => keyOf(row.name)}
+      columns={[
+        { title, kind: 'wide', cell: (row) => name(keyOf(row.name)) },
+        total !== undefined && {
+          title: t('Share', '占比'),
+          cell: (row) => (
+            <span class="gauge">
+              <Bar share={bytesIn(row) / bytesIn(total)} />
+              {count((100 * bytesIn(row)) / bytesIn(total))} %
+            </span>
+          ),
+        },
+        { title: t('Keys', '键'), kind: 'number', cell: ({ keys }) => count(keys) },
+        { title: t('Current', '当前'), kind: 'number', cell: ({ liveBytes }) => size(liveBytes) },
+        {
+          title: t('History', '历史'),
+          kind: 'number',
+          cell: ({ historyBytes }) => (historyBytes === null ? '–' : size(historyBytes)),
+        },
+      ]}
+    />
+  );
+}

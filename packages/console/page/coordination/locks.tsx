@@ -1,0 +1,155 @@
+/** Locks and elections. Each is a line of keys `NAME/LEASE`, so they are found through the leases. */
+import { leaseName } from '@quorate/client/tools';
+import type { KeyValue } from '@quorate/client/web';
+import { isQueueKey } from '@quorate/proto';
+import { Lock } from 'lucide-preact';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { count } from '../lib/format.ts';
+import { type Key, keyOf, rangeOf, shown } from '../lib/keys.ts';
+import { type Loading, mapFew, useLoad } from '../lib/load.ts';
+import { t } from '../lib/preferences.ts';
+import { link } from '../lib/route.ts';
+import { preview } from '../lib/values.ts';
+import { Countdown, type Lease } from '../ui/countdown.tsx';
+import { Await, Badge, Card, Empty, Notice, ShowMore, Table } from '../ui/parts.tsx';
+import { nullIfDenied, readLeases } from './read.ts';
+
+interface Line {
+  readonly name: Key;
+  /** The holder comes first. */
+  readonly entries: readonly KeyValue[];
+  readonly hasMore: boolean;
+}
+
+interface Lines {
+  readonly lines: readonly Line[];
+  readonly leases: ReadonlyMap<bigint, Lease>;
+  readonly hasMore: boolean;
+}
+
+const SHOWN_ENTRIES = 100;
+/** The recipes keep lines of their own there, which are neither locks nor elections. */
+const RECIPES_PREFIX = '/quorate/';
+
+async function readLines(loading: Loading<Lines>, limit: number): Promise<Lines> {
+  const { client, signal } = loading;
+  const { items, hasMore } = await readLeases(loading, limit);
+  const names = items.flatMap(({ id, keys }) =>
+    keys.map(keyOf).flatMap((key) => {
+      const slash = key.lastIndexOf('/');
+      // The version is not known yet, so this takes the one that lets most keys pass.
+      const mayQueue = slash >= 0 && isQueueKey(key.slice(slash + 1), { lease: id, version: 2 });
+      return mayQueue && !key.startsWith(RECIPES_PREFIX) ? key.slice(0, slash) : [];
+    }),
+  );
+  const lines = await mapFew([...new Set(names)].sort(), async (name): Promise<Line> => {
+    const range = rangeOf({ start: `${name}/-`, end: `${name}/g` });
+    const found = await client.kv
+      .range(range, { sortBy: 'create', order: 'ascend', limit: SHOWN_ENTRIES, signal })
+      .catch(nullIfDenied);
+    const entries = found?.kvs.filter((kv) => isQueueKey(keyOf(kv.key).slice(name.length + 1), kv)) ?? [];
+    return { name, entries, hasMore: found?.more ?? false };
+  });
+  return {
+    lines: lines.filter(({ entries }) => entries.length > 0),
+    leases: new Map(items.map((lease) => [lease.id, lease])),
+    hasMore,
+  };
+}
+
+export function Locks(): VNode {
+  const [limit, setLimit] = useState(200);
+  const loaded = useLoad<Lines>([], (loading) => readLines(loading, limit), { everyMs: 3000, extent: limit });
+  return (
+    <Await of={loaded}>
+      {({ lines, leases, hasMore }) => (
+        <>
+          {hasMore && (
+            <Notice tone="info" action={<ShowMore onClick={() => setLimit(4 * limit)} />}>
+              {t(
+                `These are the ones that the first ${count(limit)} leases hold or wait for.`,
+                `此处仅包含前 ${count(limit)} 个租约持有或等待的锁。`,
+              )}
+            </Notice>
+          )}
+          {lines.length === 0 && (
+            <Card>
+              <Empty
+                icon={Lock}
+                title={t('Nobody holds a lock or leads an election', '没有被持有的锁或进行中的选举')}
+              >
+                <code>ctl lock nightly-report</code>
+              </Empty>
+            </Card>
+          )}
+          {lines.map((line) => (
+            <LineCard key={line.name} line={line} leases={leases} />
+          ))}
+        </>
+      )}
+    </Await>
+  );
+}
+
+function LineCard({
+  line: { name, entries, hasMore },
+  leases,
+}: {
+  line: Line;
+  leases: Lines['leases'];
+}): VNode {
+  // Only the value tells the two apart: a candidate has one.
+  const isElection = entries.some(({ value }) => value.length > 0);
+  const waiting = `${count(entries.length - 1)}${hasMore ? '+' : ''}`;
+  return (
+    <Card
+      title={
+        <>
+          <span class="mono">{shown(name)}</span>
+          <Badge>{isElection ? t('Election', '选举') : t('Lock', '锁')}</Badge>
+        </>
+      }
+      actions={<span class="muted">{t(`${waiting} waiting`, `${waiting} 个等待中`)}</span>}
+    >
+      <Table
+        label={shown(name)}
+        rows={entries}
+        id={({ key }) => keyOf(key)}
+        columns={[
+          {
+            title: t('State', '状态'),
+            cell: (kv) =>
+              kv === entries[0] ? (
+                <Badge tone="good">{isElection ? t('Leads', '领导者') : t('Holds', '持有')}</Badge>
+              ) : (
+                <Badge>{t('Waits', '等待')}</Badge>
+              ),
+          },
+          {
+            title: t('Lease', '租约'),
+            cell: ({ key, lease }) => (
+              <a class="mono" href={link('keys', { key: keyOf(key) })}>
+                {leaseName(lease)}
+              </a>
+            ),
+          },
+          {
+            title: t('Time left', '剩余时间'),
+            cell: ({ lease }) => leases.has(lease) && <Countdown lease={leases.get(lease)!} />,
+          },
+          {
+            title: t('Value', '值'),
+            kind: 'wide',
+            cell: ({ value }) => <span class="mono">{preview(value) || '–'}</span>,
+          },
+          {
+            title: t('Since revision', '起始修订版本'),
+            kind: 'number',
+            cell: ({ createRevision }) => createRevision,
+          },
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,114 @@
+/** Registered services, and the health of their instances. */
+import { hostPort, type Instance, SERVICES_PREFIX, ServiceRegistry } from '@quorate/client/recipes';
+import { Network } from 'lucide-preact';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { count } from '../lib/format.ts';
+import { type Loading, mapFew, useLoad } from '../lib/load.ts';
+import { t } from '../lib/preferences.ts';
+import { Await, Badge, Card, Empty, ShowMore, Table } from '../ui/parts.tsx';
+import { folderNames, nullIfForeign, type Part } from './read.ts';
+
+interface Service {
+  readonly name: string;
+  readonly instances: readonly Instance[];
+}
+
+const TONES = { passing: 'good', failing: 'bad', pending: 'warning' } as const;
+const WORST_FIRST: readonly Instance['status'][] = ['failing', 'pending', 'passing'];
+
+async function readServices(loading: Loading<Part<Service>>, limit: number): Promise<Part<Service>> {
+  const { items, hasMore } = await folderNames(loading, SERVICES_PREFIX, limit);
+  const registry = new ServiceRegistry(loading.client);
+  const services = await mapFew(items, async (name) => ({
+    name,
+    instances: (await registry.list(name, { all: true }).catch(nullIfForeign))?.instances ?? [],
+  }));
+  return { items: services.filter(({ instances }) => instances.length > 0), hasMore };
+}
+
+export function Services(): VNode {
+  const [limit, setLimit] = useState(25);
+  const loaded = useLoad<Part<Service>>([], (loading) => readServices(loading, limit), {
+    everyMs: 3000,
+    extent: limit,
+  });
+  return (
+    <Await of={loaded}>
+      {({ items, hasMore }) => (
+        <>
+          {items.length === 0 && (
+            <Card>
+              <Empty icon={Network} title={t('No service is registered', '没有已注册的服务')}>
+                <code>ctl service register --help</code>
+              </Empty>
+            </Card>
+          )}
+          {items.map((service) => (
+            <ServiceCard key={service.name} {...service} />
+          ))}
+          {hasMore && <ShowMore onClick={() => setLimit(2 * limit)} />}
+        </>
+      )}
+    </Await>
+  );
+}
+
+function ServiceCard({ name, instances }: Service): VNode {
+  const [limit, setLimit] = useState(20);
+  const passing = instances.filter(({ status }) => status === 'passing').length;
+  const tone = passing === instances.length ? 'good' : passing === 0 ? 'bad' : 'warning';
+  const words = {
+    passing: t('Passing', '正常'),
+    failing: t('Failing', '故障'),
+    pending: t('Not checked yet', '尚未检查'),
+  };
+  return (
+    <Card
+      title={
+        <>
+          <span class={`dot ${tone}`} />
+          <span class="mono">{name}</span>
+        </>
+      }
+      actions={
+        <span class="muted">
+          {t(
+            `${count(passing)} of ${count(instances.length)} passing`,
+            `${count(passing)} / ${count(instances.length)} 正常`,
+          )}
+        </span>
+      }
+    >
+      <Table
+        label={name}
+        rows={instances
+          .toSorted((a, b) => WORST_FIRST.indexOf(a.status) - WORST_FIRST.indexOf(b.status))
+          .slice(0, limit)}
+        id={({ id }) => id}
+        columns={[
+          {
+            title: t('Health', '健康状况'),
+            cell: ({ status }) => <Badge tone={TONES[status]}>{words[status]}</Badge>,
+          },
+          { title: t('Instance', '实例'), cell: ({ id }) => <span class="mono">{id}</span> },
+          {
+            title: t('Address', '地址'),
+            cell: ({ address, port }) => <span class="mono">{hostPort(address, port)}</span>,
+          },
+          { title: t('Tags', '标签'), cell: ({ tags }) => tags.join(', ') || '–' },
+          {
+            title: t('Check', '检查'),
+            kind: 'wide',
+            cell: ({ check, reason }) => (
+              <span title={reason}>
+                {check?.type.toUpperCase() ?? t('Heartbeat', '心跳')} <span class="muted">{reason}</span>
+              </span>
+            ),
+          },
+        ]}
+      />
+      {instances.length > limit && <ShowMore onClick={() => setLimit(4 * limit)} />}
+    </Card>
+  );
+}

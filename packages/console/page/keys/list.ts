@@ -1,0 +1,27 @@
+import type { KeyValue } from '@quorate/client/web';
+import { type Key, rangeOf } from '../lib/keys.ts';
+import type { Loading } from '../lib/load.ts';
+import { readableUnder } from '../lib/session.ts';
+
+export interface KeyList {
+  /** They have no values. */
+  readonly kvs: readonly KeyValue[];
+  readonly total: number;
+}
+
+/** The first keys under a prefix that the user may read, and the number of all. */
+export async function listKeys(
+  { client, signal }: Pick<Loading<unknown>, 'client' | 'signal'>,
+  prefix: Key,
+  revision: number,
+  limit: number,
+): Promise<KeyList> {
+  const options = { keysOnly: true, limit, revision, signal };
+  const parts = await Promise.all(
+    readableUnder(prefix).map((span) => client.kv.range(rangeOf(span), options)),
+  );
+  return {
+    kvs: parts.flatMap(({ kvs }) => kvs).slice(0, limit),
+    total: parts.reduce((sum, { count }) => sum + count, 0),
+  };
+}
