@@ -28,11 +28,11 @@ const RETAINED_BYTES = { calm: 1 * MIB, relaying: 4 * MIB, churning: 32 * MIB };
  */
 const YOUNG_BUFFER_BYTES = { min: 8 * MIB, max: 32 * MIB, maxForPuts: 64 * MIB };
 
-/** Shares of the time that was spent working. */
+/** A member is idle or busy by the share of the time that it has spent working. */
 const IDLE_BELOW = 0.05;
 const BUSY_ABOVE = 0.1;
 const IDLE_TICKS = 3;
-/** Growth since the last compaction that is worth another one. */
+/** Another compaction is worth its time once the heaps have grown by this much. */
 const MIN_GAIN_BYTES = 8 * MIB;
 
 export interface Heap {

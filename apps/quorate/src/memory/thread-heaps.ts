@@ -9,18 +9,18 @@ import { compactHeap } from '../unsafe/v8-flags.ts';
 import { heapFootprintBytes, limitYoungBuffers, tickWithUtilization, useSmallSlabs } from './own-heap.ts';
 
 const TABLE_KEY = 'quorate:heaps';
-/** More than `--transport-threads` allows. */
+/** The table has this many rows, which is more than `--transport-threads` allows. */
 const MAX_THREADS = 128;
 
 interface Table {
-  /** One word each: the rows that are taken, and the compactions that were asked for. */
+  /** These two words count the rows that are taken, and the compactions that were asked for. */
   readonly rows: Uint32Array;
   readonly compactions: Uint32Array;
-  /** 1 while a worker starts its compaction, for which it sets a flag that all threads share. */
+  /** This word is 1 while a worker starts its compaction, for which it sets a flag that all threads share. */
   readonly lock: Uint32Array;
-  /** One word: how many bytes of new buffers start a scavenge. */
+  /** This word says how many bytes of new buffers start a scavenge. */
   readonly youngBufferBytes: Uint32Array;
-  /** A row for each thread. */
+  /** These two arrays have a row for each thread. */
   readonly footprintKib: Uint32Array;
   readonly busyPercent: Uint32Array;
 }
@@ -31,7 +31,7 @@ export class ThreadHeaps {
     rows: sharedWords(1),
     compactions: sharedWords(1),
     lock: sharedWords(1),
-    // Left to V8 until the governor decides.
+    // Scavenges are left to V8 until the governor decides.
     youngBufferBytes: sharedWords(1).fill(2 ** 32 - 1),
     footprintKib: sharedWords(MAX_THREADS),
     busyPercent: sharedWords(MAX_THREADS),
@@ -91,7 +91,7 @@ function takeRow(servesClients: boolean): void {
   tickWithUtilization((utilization) => {
     table.footprintKib[row] = heapFootprintBytes() / 1024;
     if (servesClients) table.busyPercent[row] = 100 * utilization;
-    // After the poll, which may bring the order to drop a cache.
+    // The compaction waits for the poll, which may bring the order to drop a cache.
     setImmediate(compactIfAsked);
   });
 }

@@ -20,7 +20,7 @@ import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 
 const CHECKSUM_BYTES = 4;
-/** With it, the code lies on a word boundary, which spares V8 a copy. */
+/** With this field, the code lies on a word boundary, which spares V8 a copy. */
 const COVERAGE_BYTES = 4;
 const NO_COVERAGE = -1;
 
@@ -29,7 +29,7 @@ export class CachedScript {
   readonly #cacheFile: string | null;
   readonly #sourceChecksum: number;
   readonly #script: Script;
-  /** That of the cache which was accepted. */
+  /** The coverage of the cache that V8 has accepted, if any. */
   readonly #coverage: number;
 
   /** @param cacheFolder must not be writable by other users; null for no cache */
@@ -79,7 +79,7 @@ export class CachedScript {
     }
   }
 
-  /** The coverage and the code. */
+  /** Returns the coverage and the code, unless the file is missing or damaged. */
   #readCache(): Buffer | undefined {
     if (this.#cacheFile === null) return undefined;
     try {

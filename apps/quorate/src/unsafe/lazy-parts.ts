@@ -59,7 +59,7 @@ export function requireWithParts(script: string, exported: object): NodeJS.Requi
     const source = read(offset, length);
     if (crc32(source) !== checksum) throw new Error(`${file} is damaged, or was overwritten since the start`);
     const part = { exports: {} };
-    // Before it runs, because parts may require each other.
+    // A part is registered before it runs, because parts may require each other.
     loaded.set(id, part);
     try {
       const body = compileFunction(source.toString(), PARAMETERS, { filename: `${file}/${basename(id)}` });

@@ -2,8 +2,9 @@
  * Changes V8's flags while the process runs, which Node allows without promising an effect. V8 reads each of
  * these flags afresh whenever it needs it (docs/decisions/0015-memory.md).
  *
- * Gain: Without `compactHeap`, an idle member holds 41 MiB instead of 34. The other functions bound the
- * garbage in the heaps, which V8 alone would let grow without regard to `--memory-limit`.
+ * Gain: Without `compactHeap`, an idle member holds 41 MiB instead of 34. The other functions are the only
+ * way in which `--memory-limit` bounds garbage. They also spare full collections: puts and gets of 16 kB
+ * cause 8, but 13 without `setHeapGrowth` and 18 without `scavenge`.
  *
  * Fallback: V8 prints a warning for a flag that it does not know, and goes on with its own policy.
  *

@@ -30,7 +30,7 @@ import { type HealthRouteOptions, healthRoutes } from './routes/health.ts';
 import { infoRoutes } from './routes/info.ts';
 import { metricsRoutes } from './routes/metrics.ts';
 import { notFound } from './routes/not-found.ts';
-import { addReplyHook, TEXT } from './routes/replies.ts';
+import { addReplyHook, TEXT, withCapitalizedHeaders } from './routes/replies.ts';
 import { claimUpgrade, serveUpgrades } from './routes/upgrade.ts';
 
 export interface HttpAppOptions extends Pick<HealthRouteOptions, 'onHealthCheck'> {
@@ -132,7 +132,7 @@ function createFastify({ env, limits }: ServedMember): FastifyInstance {
       headersTimeout: HEAD_TIMEOUT_MS,
       requestTimeout: 0,
       maxHeaderSize: MAX_HEAD_BYTES,
-      ServerResponse: pipelinedResponses(env, limits.requestTimeoutMs),
+      ServerResponse: withCapitalizedHeaders(pipelinedResponses(env, limits.requestTimeoutMs)),
       // Other offers, such as h2c, are ignored, and their requests served as they are.
       shouldUpgradeCallback: claimUpgrade,
     },

@@ -34,9 +34,9 @@ import { memberMetrics } from './metrics/member.ts';
 import { processMetrics } from './metrics/process.ts';
 
 export interface HttpFrontConfig {
-  /** HTTP has its own listeners, so the client port serves only gRPC. */
+  /** Whether HTTP has its own listeners, so that the client port serves only gRPC. */
   readonly hasOwnListeners: boolean;
-  /** Serve health and metrics on their own listeners as well. */
+  /** Whether health and metrics are served on listeners of their own as well. */
   readonly hasMetricsListeners: boolean;
   readonly enableGateway: boolean;
   readonly access: AccessRules;
@@ -46,15 +46,15 @@ export interface HttpFrontConfig {
   readonly maxMessageBytes: number;
   /** See `Health`. */
   readonly hasStalledThread: () => boolean;
-  /** Client limits and the refusal callback, shared by all listeners. */
+  /** All listeners share these limits on clients, and the callback for refusals. */
   readonly transport: Pick<GrpcServerOptions, 'limits' | 'onRefusal'>;
 }
 
 export interface HttpFront {
-  /** For the gRPC transport; undefined if HTTP has its own listeners. */
+  /** The gRPC transport passes HTTP to this. It is undefined if HTTP has its own listeners. */
   readonly handOver: HttpHandOver | undefined;
   readonly observer: CallMetrics;
-  /** Transports of the HTTP-only listeners; null if none are configured. */
+  /** These serve the listeners that speak only HTTP. Each is null if it has no listener. */
   readonly httpTransport: GrpcServer | null;
   readonly metricsTransport: GrpcServer | null;
   addMetrics(source: MetricsSource): void;
@@ -62,11 +62,11 @@ export interface HttpFront {
   addRoutes(routes: FeatureRoutes): void;
   /** Starts loading the apps ahead of the first request. */
   prepare(): void;
-  /** Waits up to `graceMs` for open requests, then closes all HTTP connections. Idempotent. */
+  /** Waits up to `graceMs` for open requests, then closes all HTTP connections. It may be repeated. */
   close(graceMs: number): Promise<void>;
 }
 
-/** Dependencies of `app.ts` that take 10 to 40 ms each to load. */
+/** These dependencies of `app.ts` take 10 to 40 ms each to load. */
 const HEAVY_MODULES = [
   async () => process.getBuiltinModule('node:http2'),
   () => import('prom-client'),
@@ -97,7 +97,7 @@ export function createHttpFront(
   let isClosed = false;
   const apps = new Map<'client' | 'metrics', Promise<HttpApp>>();
   const createApp = async (surface: 'client' | 'metrics'): Promise<HttpApp> => {
-    // One module per turn: loading them all at once would block the event loop for about 100 ms.
+    // Each module gets a turn, because all at once would block the event loop for about 100 ms.
     for (const load of HEAVY_MODULES) {
       await load();
       await yieldToEventLoop(env);

@@ -11,14 +11,16 @@ import type { Env, Timer } from '../env.ts';
 import { pauseReading } from '../unsafe/http-server.ts';
 
 const MAX_PIPELINED_REQUESTS = 2_048;
-/** Added to a request's timeout, so that only watches, locks and the like take as long. */
+/**
+ * A connection may stay unread this much longer than a request's timeout. Only watches and locks need more.
+ */
 const UNREAD_GRACE_MS = 3_000;
 /** The rest of an unwanted body is awaited until nothing has come in a period of this length. */
 const BODY_SILENCE_MS = 2_000;
-/** And no longer than this, however it drips. */
+/** An unwanted body is awaited no longer than this, however slowly it keeps arriving. */
 const DISCARD_TIMEOUT_MS = 30_000;
 const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
-/** A property of the socket. As values of a `WeakMap`, closed connections would outlive every scavenge. */
+/** A socket holds its pipeline under this key. In a `WeakMap`, closed ones would outlive every scavenge. */
 const PIPELINE = Symbol('pipeline');
 type PipelinedSocket = Socket & { [PIPELINE]?: Pipeline };
 
@@ -78,7 +80,9 @@ class Pipeline {
   readonly #socket: Socket;
   readonly #env: Env;
   readonly #maxUnreadMs: number;
-  /** An array, because a long-lived Set makes a new table in the old generation every few requests. */
+  /**
+   * This is an array, because a long-lived Set makes a new table in the old generation every few requests.
+   */
   readonly #open: ServerResponse[] = [];
   #timer: Timer | null = null;
 

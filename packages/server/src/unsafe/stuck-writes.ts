@@ -12,7 +12,7 @@ import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import type { Env, Timer } from '../env.ts';
 
-/** Far more than the tickets and alerts of a connection. */
+/** The most bytes that TLS may queue by itself. The tickets and alerts of a connection take far less. */
 const MAX_OWN_BYTES = 256 * 1024;
 /** `writableLength` counts a string in characters of up to three bytes, and each record adds a little. */
 const MAX_BYTES_PER_UNIT = 4;
@@ -21,7 +21,7 @@ interface Internals {
   readonly _handle: {
     /** Encrypted bytes that have not left yet. */
     readonly writeQueueSize: number;
-    /** Only over TCP. */
+    /** Only a handle over TCP has this. */
     getpeername?(address: object): number;
   } | null;
 }
@@ -63,7 +63,9 @@ function waitsInVain(socket: Socket): boolean {
   return (socket as Socket & Internals)._handle?.getpeername?.({}) === -constants.errno.ENOTCONN;
 }
 
-/** No backpressure applies to them, so they could fill the memory while a caller does not read. */
+/**
+ * No backpressure applies to the messages of TLS, so they could fill the memory while a caller does not read.
+ */
 function isPilingUp(socket: Socket): boolean {
   const queuedBytes = (socket as Socket & Internals)._handle?.writeQueueSize ?? 0;
   return queuedBytes > MAX_OWN_BYTES + MAX_BYTES_PER_UNIT * socket.writableLength;

@@ -18,7 +18,7 @@ const NO_LABELS: Labels = {};
 
 interface Rendering {
   readonly text: Buffer;
-  /** Null unless one of its scrapes asked for it. */
+  /** The compressed text is null unless one of the scrapes asked for it. */
   readonly gzip: Buffer | null;
 }
 
@@ -34,11 +34,13 @@ export class MetricsRegistry implements MetricsSink {
   readonly #served = { 200: 0, 500: 0 };
   /** The rendering that began last. */
   #current: Promise<Rendering> | null = null;
-  /** Shared by the scrapes that wait. It has not begun, so it will see all that happened before them. */
+  /**
+   * The scrapes that wait share this rendering. It has not begun, so it will see all that came before them.
+   */
   #next: Promise<Rendering> | null = null;
   #nextNeedsGzip = false;
 
-  /** @param sources read at each scrape: more may be added later */
+  /** @param sources is read at each scrape, so the caller may add to it later */
   constructor(sources: readonly MetricsSource[], env: TurnClock) {
     this.#sources = sources;
     this.#env = env;
@@ -50,7 +52,7 @@ export class MetricsRegistry implements MetricsSink {
     }
   }
 
-  /** The text in UTF-8. Scrapes that share a rendering share its bytes. */
+  /** Returns the text in UTF-8. Scrapes that share a rendering share its bytes. */
   async scrape(encoding: 'text' | 'gzip' = 'text'): Promise<Buffer> {
     this.#inFlight++;
     try {

@@ -1,7 +1,9 @@
 /** What all routes share, so that they answer as etcd's do. */
-import type { OutgoingHttpHeaders } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeader, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { hasUnreadBody, send } from '../gateway/gateway.ts';
+
+type HeaderList = OutgoingHttpHeaders | OutgoingHttpHeader[];
 
 export const TEXT = 'text/plain; charset=utf-8';
 
@@ -25,4 +27,21 @@ export function addReplyHook(app: FastifyInstance): void {
       send(reply.hijack().raw, reply.statusCode, reply.getHeaders() as OutgoingHttpHeaders, payload);
     else done();
   });
+}
+
+/** Fastify writes the names of headers in lower case, but simple clients look for Go's `Content-Length`. */
+export function withCapitalizedHeaders(Base: typeof ServerResponse): typeof ServerResponse {
+  return class<Request extends IncomingMessage> extends Base<Request> {
+    override writeHead(code: number, reason?: string | HeaderList, given?: HeaderList): this {
+      if (typeof reason === 'string') return super.writeHead(code, reason, given);
+      if (reason === undefined || Array.isArray(reason)) return super.writeHead(code, reason);
+      const headers: OutgoingHttpHeaders = {};
+      for (const name in reason) headers[capitalized(name)] = reason[name];
+      return super.writeHead(code, headers);
+    }
+  };
+}
+
+function capitalized(name: string): string {
+  return name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase());
 }
