@@ -54,9 +54,12 @@ test.each([
 test('the names of headers are spelled as by etcd', async () => {
   const raw = new RawSocket(http.port).send('GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
   await raw.until(({ closed }) => closed);
-  expect(raw.received.match(/^[\w-]+(?=:)/gm).sort().join(' ')).toBe(
-    'Connection Content-Length Content-Type Date X-Content-Type-Options',
-  );
+  expect(
+    raw.received
+      .match(/^[\w-]+(?=:)/gm)
+      .sort()
+      .join(' '),
+  ).toBe('Connection Content-Length Content-Type Date X-Content-Type-Options');
 });
 
 test('a connection goes on after a body that is not JSON', async () => {
