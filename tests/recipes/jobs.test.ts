@@ -6,6 +6,7 @@ import { startTestCluster, type TestCluster } from '@quorate/testing/test-cluste
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { eventually } from './support.ts';
 
+const FAILED_PRECONDITION = 9;
 const UNIMPLEMENTED = 12;
 const HOUR_MS = 3_600_000;
 const NOW = { waitMs: 0, ttlSec: 600 };
@@ -304,4 +305,15 @@ describe.each(['the member', 'the client'])('run by %s', (runner) => {
     const id = await new Queue(user, 'q').push('item');
     expect(await new Queue(user, 'q').take(NOW)).toMatchObject({ id });
   });
+});
+
+test('while the cluster has an older member, the client runs the procedures, and afterwards the member', async () => {
+  const keys = client.namespace('upgrade/');
+  const counter = new Counter(keys, 'c');
+  using unary = vi.spyOn(keys.kv.rpc, 'unary');
+  unary.mockRejectedValueOnce(fromStatus(FAILED_PRECONDITION, 'etcdserver: not capable'));
+  expect(await counter.add()).toBe(1);
+  unary.mockClear();
+  expect(await counter.add()).toBe(2);
+  expect(unary.mock.calls.map(([{ name }]) => name)).toEqual(['Run']);
 });

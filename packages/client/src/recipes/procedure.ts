@@ -11,7 +11,7 @@ import { toBytes } from '../bytes.ts';
 import { ClientError, localError } from '../errors.ts';
 import { between } from '../range.ts';
 import { compare, type Op, op } from '../txn.ts';
-import { isHistoryLost, unlessAborted } from '../waiting.ts';
+import { hasCode, isHistoryLost, unlessAborted } from '../waiting.ts';
 import { countRead, keysRead, type RecipeClient } from './client.ts';
 
 export interface ProcedureCall extends Partial<Omit<RunRequest, 'key'>> {
@@ -25,10 +25,10 @@ export interface ProcedureOutcome extends ProcedureResult {
 
 const { Run } = services['quoratepb.Recipes'];
 
-/** A cluster that cannot run procedures is asked again after this time, since it may have been upgraded. */
+/** A server without the service is asked again after this time, since it may have been upgraded. */
 const ASK_AGAIN_MS = 60_000;
 
-/** For each group of clients, when its cluster last refused. */
+/** For each group of clients, when a server last lacked it. */
 const refusedAtMs = new WeakMap<object, number>();
 
 /** @returns null, without effect, if the server is etcd or the cluster has an older member */
@@ -44,9 +44,9 @@ export async function runOnMember(
     checkRefusal(call, refusal);
     return { revision: Number(header?.revision), sum: Number(sum), deliveries };
   } catch (error) {
-    const isUnable =
-      error instanceof ClientError && (error.status === 'UNIMPLEMENTED' || error.code === 'NOT_CAPABLE');
-    if (!isUnable) throw error;
+    // This lasts only for an upgrade, or for the first moments of a new cluster.
+    if (hasCode(error, 'NOT_CAPABLE')) return null;
+    if (!(error instanceof ClientError && error.status === 'UNIMPLEMENTED')) throw error;
     refusedAtMs.set(group, performance.now());
     return null;
   }
