@@ -5,7 +5,7 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { turnMsOf } from '@quorate/runtime';
+import { Budget, turnMsOf } from '@quorate/runtime';
 import { isGrpcContentType } from './grpc/content-type.ts';
 import { DeadlineWheel } from './grpc/deadline.ts';
 import { ReassemblyPool } from './grpc/reassembly-pool.ts';
@@ -13,7 +13,6 @@ import { readGrpcRequest } from './grpc/request.ts';
 import { StreamCallImpl } from './grpc/stream-call.ts';
 import { recurringFields, trailersOnly } from './grpc/trailers.ts';
 import { UnaryCallImpl } from './grpc/unary-call.ts';
-import { UploadScheduler } from './grpc/upload-scheduler.ts';
 import { Status } from './handler.ts';
 import { encodeLiteral } from './hpack/encoder.ts';
 import { Http2Exchange } from './http/http2-exchange.ts';
@@ -52,6 +51,10 @@ import { readDirectly } from './unsafe/direct-read.ts';
 const TICK_MS = 1_000;
 /** A stream must be stalled this long before memory pressure resets it. */
 const MIN_STALL_MS = 5_000;
+/**
+ * While others wait, an upload loses its turn after this time, so that a stalled one cannot stop the line.
+ */
+const UPLOAD_TURN_MS = 1_000;
 /** Writing goes on in the next turn after this long, so that a large fan-out holds up no timers. */
 const FLUSH_TURN_MS = turnMsOf('output');
 /** The kernel lowers it to `somaxconn`. Beyond Node's default of 511, a client would retry after a second. */
@@ -71,7 +74,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly probes: ProbePacer;
   readonly deadlines: DeadlineWheel;
   readonly reassemblyPool: ReassemblyPool;
-  readonly uploads: UploadScheduler;
+  readonly uploads: Budget;
   readonly observer: GrpcServerOptions['observer'];
   readonly isExpress: GrpcServerOptions['isExpress'];
   readonly #options: GrpcServerOptions;
@@ -101,7 +104,10 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.probes = new ProbePacer(this.#env);
     this.deadlines = new DeadlineWheel(this.#env);
     this.reassemblyPool = new ReassemblyPool((callback) => this.#env.afterPoll(callback));
-    this.uploads = new UploadScheduler(this.limits.concurrentUploadBytes, () => this.monotonicMs());
+    this.uploads = new Budget(this.#env, {
+      maxBytes: this.limits.concurrentUploadBytes,
+      maxStallMs: UPLOAD_TURN_MS,
+    });
   }
 
   // ── Connections ──────────────────────────────────────────────────────────────────────────────────────────
@@ -206,7 +212,6 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.#sharedGauges?.sync();
     const nowMs = this.#env.monotonicMs();
     for (const connection of this.#connections) connection.tick(nowMs);
-    this.uploads.tick(nowMs);
     this.reassemblyPool.trim();
     if (this.counters.queuedResponseBytes > this.limits.serverQueueBytes) this.#resetStalledStreams(nowMs);
     // Abandoned calls outlive their connections, and the other servers have to learn of their end.

@@ -101,11 +101,16 @@ test('a mere claim starts at once if there is room, but gets no place in line', 
   expect(await started(peer)).toEqual([1, 5]);
 });
 
-test('one connection leaves half of the room to others', async () => {
-  start({ streamWindowBytes: WINDOW_BYTES, concurrentUploadBytes: 4 * request.length }, { minTimeMs: 0 });
-  const peers = [connect(), connect(), connect(), connect()];
-  for (const peer of peers) await begin(peer, [1, 3, 5]);
-  expect(await Promise.all(peers.map(started))).toEqual([[1, 3], [1], [1], []]);
+test('one connection leaves room to others', async () => {
+  start({ streamWindowBytes: WINDOW_BYTES, concurrentUploadBytes: 16 * request.length }, { minTimeMs: 0 });
+  const [greedy, other] = [connect(), connect()];
+  await begin(
+    greedy,
+    Array.from({ length: 20 }, (_, at) => 2 * at + 1),
+  );
+  await begin(other, [1]);
+  expect((await started(greedy)).length).toBeLessThan(16);
+  expect(await started(other)).toEqual([1]);
 });
 
 test.each([WINDOW_BYTES, request.length])(

@@ -5,6 +5,7 @@
  * request), or when the client goes away. The last two cancel it: the listeners run once, and any later
  * response from the handler is dropped.
  */
+import type { Budget } from '@quorate/runtime';
 import { type CallContext, type ResponseFields, Status } from '../handler.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
 import type { CallLane } from '../http2/call-lane.ts';
@@ -20,7 +21,6 @@ import { encodeFields, type RequestMetadata } from './metadata.ts';
 import type { ReassemblyPool } from './reassembly-pool.ts';
 import type { GrpcRequest } from './request.ts';
 import { Block, headWith, trailers, trailersOnly, trailersOnlyWith, trailersWith } from './trailers.ts';
-import type { UploadScheduler } from './upload-scheduler.ts';
 
 /** A message may inflate to this multiple of its size free of charge. Text and JSON stay well below it. */
 const FREE_INFLATION = 32;
@@ -31,7 +31,8 @@ export interface CallEnvironment {
   readonly counters: Counters;
   readonly deadlines: DeadlineWheel;
   readonly reassemblyPool: ReassemblyPool;
-  readonly uploads: UploadScheduler;
+  /** Holds the declared sizes of the long requests whose turn it is. */
+  readonly uploads: Budget;
   readonly observer: CallObserver | undefined;
   readonly isExpress: GrpcServerOptions['isExpress'];
   refused(reason: RefusalReason, peer: PeerInfo): void;

@@ -5,6 +5,7 @@
  *         │                             └──(cancel)──▶ abandoned ──(reply, fail)──▶ answered
  *         └──(cancel)──▶ answered
  */
+import type { Reservation } from '@quorate/runtime';
 import { Status, type UnaryCall, type UnaryHandler } from '../handler.ts';
 import { MESSAGE_PREFIX_BYTES } from '../http2/frame-writer.ts';
 import type { Stream, StreamConsumer } from '../http2/stream.ts';
@@ -12,7 +13,6 @@ import { Call, type CallEnvironment } from './call.ts';
 import { GrpcError } from './errors.ts';
 import { compress, MessageReader } from './message.ts';
 import type { GrpcRequest } from './request.ts';
-import type { Upload } from './upload-scheduler.ts';
 
 type Phase = 'receiving' | 'running' | 'abandoned' | 'answered';
 
@@ -24,12 +24,16 @@ const PARTS_FROM_BYTES = 8 * 1024;
  */
 const END_WINDOW_BYTES = 1;
 
+/** The connections of a Unix socket have no addresses of their own, so those that upload get numbers. */
+const owners = new WeakMap<object, string>();
+let ownerCount = 0;
+
 export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
   readonly #handler: UnaryHandler;
   #phase: Phase = 'receiving';
   #reader: MessageReader | undefined = undefined;
-  /** Of a request that is longer than the stream's window. */
-  #upload: Upload | undefined = undefined;
+  /** The turn of a request that is longer than the stream's window. It lasts until its handler has ended. */
+  #upload: Reservation | undefined = undefined;
 
   constructor(handler: UnaryHandler, stream: Stream, request: GrpcRequest, environment: CallEnvironment) {
     super(stream, request, environment);
@@ -95,33 +99,48 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     return request !== undefined && this.environment.isExpress?.(this.path, request) === true;
   }
 
+  /**
+   * Requests that are longer than a stream's window take turns. The others stay with their clients, held back
+   * by flow control, so that a burst neither fills the memory nor has to be refused.
+   */
   #askForRest(reader: MessageReader): void {
-    const { limits, uploads } = this.environment;
+    const { streamWindowBytes } = this.environment.limits;
     const { held, needed } = reader;
-    if (needed > 0 && held + needed > limits.streamWindowBytes) this.#upload ??= this.#beginUpload(reader);
+    const isLong = needed > 0 && held + needed > streamWindowBytes;
+    if (isLong && this.#upload === undefined) {
+      reader.expectedBytes = streamWindowBytes;
+      if (this.#askForTurn(reader)) return;
+    }
     const isWaiting = held + needed > reader.expectedBytes;
-    // A place in line costs half a window, so that nobody fills it with mere claims.
-    if (isWaiting && (uploads.hasRoomFor(this.connection) || 2 * held >= limits.streamWindowBytes))
-      uploads.add(this.#upload!);
-    else this.stream.replenishWindow(held, isWaiting ? 0 : needed + END_WINDOW_BYTES);
+    // The window of a request that is in line stays as it is.
+    if (!isWaiting || this.#upload === undefined)
+      this.stream.replenishWindow(held, isWaiting ? 0 : needed + END_WINDOW_BYTES);
   }
 
-  #beginUpload(reader: MessageReader): Upload {
-    reader.expectedBytes = this.environment.limits.streamWindowBytes;
-    return {
-      connection: this.connection,
-      bytes: reader.held + reader.needed,
-      start: () => {
-        reader.expectedBytes = Number.POSITIVE_INFINITY;
-        this.stream.replenishWindow(reader.held, reader.needed + END_WINDOW_BYTES);
-      },
+  /** Returns whether the request has its turn, or a place in line. */
+  #askForTurn(reader: MessageReader): boolean {
+    const { uploads, limits } = this.environment;
+    const peer = owners.getOrInsertComputed(this.connection, () => `${++ownerCount}`);
+    const upload = uploads.open(peer);
+    const granted = (): void => {
+      upload.stalled(() => {});
+      reader.expectedBytes = Number.POSITIVE_INFINITY;
+      this.stream.replenishWindow(reader.held, reader.needed + END_WINDOW_BYTES);
     };
+    if (upload.resizeOrWait(reader.held + reader.needed, { peer, granted })) granted();
+    // A place in line costs half a window, so that nobody fills it with mere claims.
+    else if (2 * reader.held < limits.streamWindowBytes) {
+      upload.release();
+      return false;
+    }
+    this.#upload = upload;
+    return true;
   }
 
   /** The request takes no more memory, here or in the handler. */
   #markAnswered(): void {
     this.#phase = 'answered';
-    if (this.#upload !== undefined) this.environment.uploads.remove(this.#upload);
+    this.#upload?.release();
   }
 
   #runFrom(reader: MessageReader): void {

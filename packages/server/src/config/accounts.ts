@@ -54,7 +54,7 @@ export const ACCOUNTS = {
     holds: 'unread HTTP responses',
     whenFull: 'Large answers over HTTP wait. A client that takes nothing for 10 s is cut off.' },
   recipes: { share: 1 / 4, maxMiB: 256,
-    holds: 'HTTP requests for recipes that may wait, such as long polls, at 20 KiB each',
+    holds: 'HTTP requests for recipes that may wait, such as long polls, at 24 KiB each',
     whenFull: 'They get status 429.' },
   watches: { share: 1 / 2, maxMiB: 4096,
     holds: 'open watches, at 512 bytes more than their keys',

@@ -22,7 +22,7 @@ import { SharedListings } from './shared-listings.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
 /** An open request takes about this much, with its connection, its promises and its watch. */
-const REQUEST_BYTES = 20 * 1024;
+const REQUEST_BYTES = 24 * 1024;
 const NO_STORE = { 'Cache-Control': 'no-store' };
 export const JSON_HEADERS = { ...NO_STORE, 'Content-Type': 'application/json' };
 
