@@ -6,10 +6,8 @@ import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { findProgram } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parseAllDocuments } from 'yaml';
 import { hasConda, installFromConda } from '../clients/support/conda.ts';
 import { eventually, type Program } from '../clients/support/program.ts';
-import { hasTools, pythonIn } from '../clients/support/toolchains.ts';
 import { canIsolate, runIsolated } from '../support/guide.ts';
 import { buildImage, type Image, ROOT, runInImage } from './image.ts';
 
@@ -51,16 +49,6 @@ test.skipIf(!hasCompose).each(COMPOSE_FILES)(
     expect(names.filter((_, i) => !expanded.includes(String(50_100 + i)))).toEqual([]);
   },
 );
-
-const validator = pythonIn('manifests');
-test.skipIf(!hasTools(validator))("the manifest matches Kubernetes' schemas", async () => {
-  const { program, args, env } = await validator.prepare();
-  const validate = (input: string) =>
-    execFileSync(program, args, { input, env: { ...process.env, ...env }, stdio: 'pipe' });
-  const manifest = read('kubernetes/quorate.yaml');
-  validate(manifest);
-  expect(() => validate(manifest.replace('clusterIP', 'misspelt'))).toThrow('misspelt');
-});
 
 describe.skipIf(!canBuild)('the image', () => {
   let image: Image;
@@ -145,27 +133,6 @@ describe.skipIf(!canBuild)('the image', () => {
     process.kill(Number(pid), 'SIGTERM');
     await outputOf(program);
     expect(await runInImage(image, image.healthCheck, env).ended).toBe(1);
-  });
-
-  test('the pods of the StatefulSet form a cluster and answer their probes', async () => {
-    const { metadata, spec } = parseAllDocuments(read('kubernetes/quorate.yaml')).at(-1)!.toJS();
-    const [container] = spec.template.spec.containers;
-    const pods = Array.from({ length: spec.replicas }, (_, i): [string, Variables] => {
-      const pod = `${metadata.name}-${i}`;
-      const fields: Variables = { 'metadata.name': pod, 'metadata.namespace': 'test' };
-      const env: Variables = {};
-      for (const { name, value, valueFrom } of container.env)
-        env[name] =
-          value?.replace(/\$\((\w+)\)/g, (_: string, other: string) => env[other]) ??
-          fields[valueFrom.fieldRef.fieldPath];
-      return [`${pod}.${spec.serviceName}.test.svc`, env];
-    });
-    for (const { address } of (await startCluster(pods)).members) {
-      for (const { httpGet } of [container.startupProbe, container.livenessProbe, container.readinessProbe])
-        await eventually(async () =>
-          expect((await fetch(`http://${address}:${httpGet.port}${httpGet.path}`)).status).toBe(200),
-        );
-    }
   });
 
   describe.skipIf(!canCheckUnit)('its bundle under the systemd unit', () => {

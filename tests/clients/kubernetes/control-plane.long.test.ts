@@ -12,7 +12,7 @@ import { Cluster, type ServerKind } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasConda, installFromConda } from '../support/conda.ts';
 import { eventually } from '../support/program.ts';
-import { ControlPlane, type KubernetesObject } from './control-plane.ts';
+import { ControlPlane, KUBERNETES_SERVER, type KubernetesObject } from './control-plane.ts';
 import { Informer } from './informer.ts';
 
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? 1);
@@ -59,7 +59,7 @@ describe.skipIf(!hasConda())(`the control plane of Kubernetes on ${KIND}`, () =>
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'quorate-kubernetes-'));
-    const binaries = await installFromConda('kubernetes-server=1.34.3');
+    const binaries = await installFromConda(KUBERNETES_SERVER);
     cluster = await Cluster.start({ kind: KIND, size: 3, readyTimeoutMs: 240_000 });
     const members = cluster.members.map(({ directEndpoint }) => `http://${directEndpoint}`);
     plane = await ControlPlane.start(binaries, join(folder, 'plane'), members);

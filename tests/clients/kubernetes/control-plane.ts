@@ -10,6 +10,9 @@ import { join } from 'node:path';
 import { freePorts } from '@quorate/testing';
 import { eventually, Program } from '../support/program.ts';
 
+/** The package of conda-forge that has these programs. */
+export const KUBERNETES_SERVER = 'kubernetes-server=1.34.3';
+
 const TOKEN = 'for-this-test';
 /** The API server requires a non-local address to advertise. Nothing connects to this documentation one. */
 const ADVERTISED = '192.0.2.1';
@@ -74,12 +77,16 @@ export class ControlPlane {
     return plane;
   }
 
+  /** @returns a file with which a program acts as the administrator */
+  kubeconfig(): string {
+    return this.#write('kubeconfig', plainConfiguration(this.#url));
+  }
+
   /** Starts a program that works through the API server: `kube-controller-manager`, `kube-scheduler`. */
   async startBeside(name: string): Promise<void> {
-    const configuration = plainConfiguration(this.#url);
     const [port] = (await freePorts(1)) as [number];
     this.#run(name, [
-      `--kubeconfig=${this.#write('kubeconfig', configuration)}`,
+      `--kubeconfig=${this.kubeconfig()}`,
       `--secure-port=${port}`,
       '--bind-address=127.0.0.1',
     ]);

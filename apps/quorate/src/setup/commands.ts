@@ -5,7 +5,6 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
 import { ClientError } from '@quorate/client';
 import { setupDirectoryOf } from '@quorate/ctl/program';
 import { writeBackupKey } from '@quorate/offline';
@@ -14,17 +13,15 @@ import { ConfigError, loadConfig, type ServerConfig, UsageError } from '@quorate
 import { type Flags, listenHostOf, type Place, SetupFolder } from './folder.ts';
 import { invite } from './invitation.ts';
 import { joinCluster } from './join.ts';
+import { numberOf, PORTS, parse, text, type Values } from './options.ts';
+import { runPodCommand } from './pod-commands.ts';
 import { parseToken } from './protocol.ts';
 import { DEFAULT_FLAGS, INVITATION_VALIDITY_MS, inheritedFlags } from './upkeep.ts';
 
-const text = (fallback?: string) =>
-  ({ type: 'string', ...(fallback !== undefined && { default: fallback }) }) as const;
-const PLACE = { name: text(), host: text(), 'client-port': text('2379'), 'peer-port': text('2380') };
+const PLACE = { name: text(), host: text(), ...PORTS };
 const INVITE_PORT = { 'invite-port': text('2382') };
 
 const BACKUP_KEY = 'backup.key';
-
-type Values = Readonly<Record<string, string | undefined>>;
 
 /** @returns the configuration file to serve with, or null if the command is done */
 export async function runSetupCommand(
@@ -32,6 +29,7 @@ export async function runSetupCommand(
   env: NodeJS.ProcessEnv,
 ): Promise<string | null> {
   const folder = new SetupFolder(setupDirectoryOf(env) ?? noHome());
+  if (command === 'pod' || command === 'resize') return runPodCommand(folder, command, words);
   if (command === 'invite') {
     await runInvite(folder, parse(words, { ...INVITE_PORT, count: text('1'), expires: text() }, 0).values);
     return null;
@@ -66,7 +64,8 @@ async function runInit(folder: SetupFolder, place: Place, values: Values): Promi
   folder.pki.create(place.name, [place.host], null);
   const backup = values['backup-to'] === undefined ? {} : await backupFlags(folder, values['backup-to']);
   const token = randomBytes(8).toString('hex');
-  folder.configure(place, { 'initial-cluster-token': token, ...DEFAULT_FLAGS, ...backup }, unfinished);
+  folder.markUnfinished(unfinished);
+  folder.configure(place, { 'initial-cluster-token': token, ...DEFAULT_FLAGS, ...backup });
   // A mistake in the flags must not leave a folder that counts as set up.
   await configOf(folder).catch((error: unknown) => {
     for (const name of ['quorate.yaml', 'endpoint', ...('backup-to' in backup ? [BACKUP_KEY] : [])])
@@ -150,27 +149,6 @@ async function placeOf(values: Values): Promise<Place> {
     });
   }
   return { name, host, clientPort, peerPort };
-}
-
-function parse(
-  args: string[],
-  options: ParseArgsOptionsConfig,
-  maxPositionals: number,
-): { values: Values; positionals: string[] } {
-  try {
-    const { values, positionals } = parseArgs({ args, options, allowPositionals: true });
-    if (positionals.length > maxPositionals)
-      throw new Error(`unexpected argument ${JSON.stringify(positionals.at(-1))}`);
-    return { values: values as Values, positionals };
-  } catch (error) {
-    throw new UsageError((error as Error).message.replace(/\. To specify.*/, ''));
-  }
-}
-
-function numberOf(values: Values, name: string, most: number): number {
-  const value = Number(values[name]);
-  if (Number.isInteger(value) && value >= 1 && value <= most) return value;
-  throw new UsageError(`--${name} must be a number from 1 to ${most}`);
 }
 
 function durationOf(text: string): number {

@@ -28,7 +28,7 @@ export type Unfinished =
   | { readonly kind: 'join'; readonly memberId: string; readonly endpoints: readonly string[] };
 
 /** Settings of the configuration file, by the names of their flags. */
-export type Flags = Readonly<Record<string, string>>;
+export type Flags = Readonly<Record<string, string | number | boolean>>;
 
 export const urlOf = (host: string, port: number): string =>
   `https://${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
@@ -58,6 +58,10 @@ export class SetupFolder {
     return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : null;
   }
 
+  markUnfinished(unfinished: Unfinished): void {
+    replaceFile(join(this.path, 'unfinished'), JSON.stringify(unfinished));
+  }
+
   markFinished(): void {
     rmSync(join(this.path, 'unfinished'));
   }
@@ -70,9 +74,8 @@ export class SetupFolder {
   }
 
   /** Makes the folder one that a member starts from. The certificates must be there. */
-  configure(place: Place, flags: Flags, unfinished: Unfinished): void {
+  configure(place: Place, flags: Flags): void {
     replaceFile(join(this.path, 'endpoint'), `${urlOf(place.host, place.clientPort)}\n`);
-    replaceFile(join(this.path, 'unfinished'), JSON.stringify(unfinished));
     // After a power cut, the configuration must not be there without the keys.
     for (const folder of [join(this.path, 'pki'), this.path]) syncFolder(folder);
     replaceFile(this.configFile, this.#configText(place, flags));
@@ -80,8 +83,8 @@ export class SetupFolder {
   }
 
   #configText({ name, host, clientPort, peerPort }: Place, flags: Flags): string {
-    // Every JSON string is a YAML string.
-    const lines = (settings: Readonly<Record<string, string | boolean>>, indent = ''): string =>
+    // Every JSON value is a YAML value.
+    const lines = (settings: Flags, indent = ''): string =>
       Object.entries(settings)
         .map(([key, value]) => `${indent}${key}: ${JSON.stringify(value)}\n`)
         .join('');

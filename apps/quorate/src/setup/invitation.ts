@@ -9,8 +9,8 @@ import { createServer } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, ClientError } from '@quorate/client';
-import { services } from '@quorate/proto';
 import { type Flags, hostOf, listenHostOf, type SetupFolder, urlOf } from './folder.ts';
+import { admitLearner } from './membership.ts';
 import { type Admission, formatToken, type JoinRequest, pinOf, TRY_AGAIN } from './protocol.ts';
 
 export interface InvitationOptions {
@@ -106,24 +106,10 @@ async function admit(
     throw new Refusal(
       `the member ${taken.name} has that name or address. Choose another, or remove it if its disk is lost: quoratectl member remove ${taken.id.toString(16)}`,
     );
-  // An earlier attempt may have added the learner, and then lost its answer.
-  token.memberId =
-    before.find(({ peerUrls }) => peerUrls.includes(peerUrl))?.id ?? (await addLearner(client, peerUrl));
-  const { members } = await client.cluster.memberList();
-  const initialCluster = members.flatMap(({ id, name: known, peerUrls }) =>
-    peerUrls.map((url) => `${id === token.memberId ? name : known || id.toString(16)}=${url}`),
-  );
-  return {
-    authorities: { 'peer-ca': folder.pki.read('peer-ca'), 'client-ca': folder.pki.read('client-ca') },
-    memberId: token.memberId.toString(16),
-    endpoints: members.flatMap(({ isLearner, clientUrls }) => (isLearner ? [] : clientUrls)),
-    flags: { ...flags, 'initial-cluster': initialCluster.join(), 'initial-cluster-state': 'existing' },
-  };
-}
-
-async function addLearner(client: Client, peerUrl: string): Promise<bigint> {
-  const { MemberAdd } = services['etcdserverpb.Cluster'];
-  return (await client.call(MemberAdd, { peerURLs: [peerUrl], isLearner: true }, 'write')).member!.ID;
+  const learner = await admitLearner(client, name, peerUrl);
+  token.memberId = BigInt(`0x${learner.memberId}`);
+  const authorities = { 'peer-ca': folder.pki.read('peer-ca'), 'client-ca': folder.pki.read('client-ca') };
+  return { ...learner, authorities, flags: { ...flags, ...learner.flags } };
 }
 
 async function readRequest(request: IncomingMessage): Promise<JoinRequest> {

@@ -37,7 +37,8 @@ export async function joinCluster(folder: SetupFolder, place: Place, options: Jo
     peerUrl,
   });
   folder.pki.create(place.name, [place.host], authorities);
-  folder.configure(place, flags, { kind: 'join', memberId, endpoints });
+  folder.markUnfinished({ kind: 'join', memberId, endpoints });
+  folder.configure(place, flags);
   rmSync(claimFile);
 }
 

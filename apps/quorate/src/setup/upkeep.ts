@@ -1,10 +1,10 @@
 /** What a member with `--setup-dir` does besides serving: it renews its certificates, and ends its setup. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, ClientError } from '@quorate/client';
-import { services } from '@quorate/proto';
 import type { Logger, ServerConfig } from '@quorate/server';
 import { type Flags, SetupFolder } from './folder.ts';
 import { invite } from './invitation.ts';
+import { promoteLearner, unless } from './membership.ts';
 
 const RENEWAL_CHECK_MS = 60 * 60_000;
 const RETRY_MS = 500;
@@ -37,7 +37,7 @@ export async function finishSetup(setupDirectory: string, config: ServerConfig, 
       );
       const step =
         unfinished.kind === 'join'
-          ? () => promote(client, BigInt(`0x${unfinished.memberId}`))
+          ? () => promoteLearner(client, BigInt(`0x${unfinished.memberId}`))
           : () => enableAuth(client);
       await untilDone(step, log);
     }
@@ -81,22 +81,10 @@ async function untilDone(step: () => Promise<void>, log: Logger): Promise<void> 
   }
 }
 
-const unless =
-  (code: ClientError['code']) =>
-  (error: unknown): void => {
-    if (!(error instanceof ClientError && error.code === code)) throw error;
-  };
-
 /** Until then, only root has a certificate. */
 async function enableAuth({ auth }: Client): Promise<void> {
   await auth.addUser('root', null).catch(unless('USER_ALREADY_EXIST'));
   await auth.addRole('root').catch(unless('ROLE_ALREADY_EXIST'));
   await auth.grantRole('root', 'root');
   await auth.enable();
-}
-
-/** The leader refuses until the learner has caught up. */
-async function promote(client: Client, id: bigint): Promise<void> {
-  const { MemberPromote } = services['etcdserverpb.Cluster'];
-  await client.call(MemberPromote, { ID: id }, 'write').catch(unless('MEMBER_NOT_LEARNER'));
 }

@@ -42,7 +42,7 @@ export function issue(subject: Subject, issuer: KeyPair | null, env: IssuingEnv)
     issuer: issuer === null ? name : bodyOf(issuer.certificate).subject,
     subjectPublicKeyInfo: AsnConvert.parse(spkiOf(publicKey), x509.SubjectPublicKeyInfo),
     extensions: new x509.Extensions(
-      extensionsOf(subject, publicKey, issuer?.certificate.publicKey ?? publicKey),
+      extensionsOf(subject, publicKey, issuer === null ? idOf(publicKey) : keyIdOf(issuer.certificate)),
     ),
   });
   return { key, certificate: signed(body, subject.validityMs, issuer?.key ?? key, env) };
@@ -64,6 +64,17 @@ const bodyOf = ({ raw }: X509Certificate): x509.TBSCertificate =>
   AsnConvert.parse(raw, x509.Certificate).tbsCertificate;
 const spkiOf = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
 
+/** Strict verifiers, such as Python's, demand key identifiers. Any unique bytes of the key will do. */
+const idOf = (key: KeyObject): Uint8Array => Uint8Array.from(spkiOf(key).subarray(-20));
+
+/** Another program may have made the authority, with an identifier of its own choice or none. */
+function keyIdOf(authority: X509Certificate): Uint8Array | null {
+  const found = bodyOf(authority).extensions?.find(
+    ({ extnID }) => extnID === x509.id_ce_subjectKeyIdentifier,
+  );
+  return found ? new Uint8Array(AsnConvert.parse(found.extnValue, x509.SubjectKeyIdentifier).buffer) : null;
+}
+
 function nameOf({ commonName }: Subject): x509.Name {
   const part = (type: string, utf8String: string): x509.RelativeDistinguishedName =>
     new x509.RelativeDistinguishedName([
@@ -78,22 +89,24 @@ function nameOf({ commonName }: Subject): x509.Name {
 function extensionsOf(
   { usage, hosts = [] }: Subject,
   key: KeyObject,
-  issuerKey: KeyObject,
+  issuerId: Uint8Array | null,
 ): x509.Extension[] {
   const extension = (extnID: string, value: object, critical = false): x509.Extension =>
     new x509.Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
-  // Strict verifiers, such as Python's, demand these identifiers. Any unique bytes of the key will do.
-  const idOf = (of: KeyObject): Uint8Array => Uint8Array.from(spkiOf(of).subarray(-20));
   const names = hosts.map(
     (host) => new x509.GeneralName(isIP(host) === 0 ? { dNSName: host } : { iPAddress: host }),
   );
   return [
     extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: usage === 'authority' }), true),
     extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(idOf(key))),
-    extension(
-      x509.id_ce_authorityKeyIdentifier,
-      new x509.AuthorityKeyIdentifier({ keyIdentifier: new x509.KeyIdentifier(idOf(issuerKey)) }),
-    ),
+    ...(issuerId === null
+      ? []
+      : [
+          extension(
+            x509.id_ce_authorityKeyIdentifier,
+            new x509.AuthorityKeyIdentifier({ keyIdentifier: new x509.KeyIdentifier(issuerId) }),
+          ),
+        ]),
     usage === 'authority'
       ? extension(
           x509.id_ce_keyUsage,
