@@ -76,7 +76,7 @@ export class Budget {
   }
 
   get isFull(): boolean {
-    return this.#freeBytes() <= 0;
+    return !this.#hasFree(1);
   }
 
   get waiterCount(): number {
@@ -85,7 +85,7 @@ export class Budget {
 
   /** Whether the owner holds less than its share of a budget that is not full. */
   hasRoomFor(owner: Owner): boolean {
-    return this.#ownerBytes(owner) < (EIGHTHS - 1) * this.#freeBytes();
+    return this.#hasFree(this.#ownerBytes(owner) / (EIGHTHS - 1) + 1);
   }
 
   open(owner: Owner): Reservation {
@@ -106,18 +106,16 @@ export class Budget {
     return bytes;
   }
 
-  #freeBytes(): number {
-    const countedBytes = this.#countedBytes();
-    const ownBytes = this.maxBytes - countedBytes;
-    if (this.#parent === null) return ownBytes;
-    const assuredBytes = this.maxBytes / EIGHTHS - countedBytes;
-    return Math.min(ownBytes, Math.max(assuredBytes, this.#parent.#freeBytes()));
+  #hasFree(bytes: number): boolean {
+    const totalBytes = this.#countedBytes() + bytes;
+    if (totalBytes > this.maxBytes) return false;
+    // The usual case needs no sum over all siblings.
+    return totalBytes <= this.maxBytes / EIGHTHS || this.#parent === null || this.#parent.#hasFree(bytes);
   }
 
   /** Whether it is keeping somebody waiting, or would do so for a large reservation. */
   #isContended(): boolean {
-    const freeBytes = this.#freeBytes() - (this.#overdraft?.bytes ?? 0);
-    return this.#waiting.size > 0 || freeBytes <= this.maxBytes / EIGHTHS;
+    return this.#waiting.size > 0 || !this.#hasFree((this.#overdraft?.bytes ?? 0) + this.maxBytes / EIGHTHS);
   }
 
   #ownerBytes(owner: Owner): number {
@@ -128,8 +126,7 @@ export class Budget {
     const growth = bytes - holding.bytes;
     if (growth <= 0 || holding === this.#overdraft) return true;
     const keptBytes = Math.min(EIGHTHS * bytes, this.maxBytes / EIGHTHS);
-    const leftBytes = this.#freeBytes() - growth - keptBytes;
-    return this.#ownerBytes(holding.owner) + growth <= (EIGHTHS - 1) * leftBytes;
+    return this.#hasFree(growth + keptBytes + (this.#ownerBytes(holding.owner) + growth) / (EIGHTHS - 1));
   }
 
   /** Resizes within the budget or as its overdraft. Returns whether either was possible. */

@@ -19,15 +19,19 @@ describe.each(['0', '2'])('with %s connection threads', (threads) => {
   afterAll(() => http.stop());
 
   test('a write that has waited long for its turn is run only if its client is still there', async () => {
-    const silent = Array.from({ length: 14 }, () => new RawSocket(http.port).send(head('kv/put', 3_000_000)));
-    await sleep(300);
+    const { uploads } = http.server.member.memory;
+    // Other uploads take the whole account, and the one place beyond it.
+    const others = [uploads.open('one'), uploads.open('other')];
+    for (const other of others) other.resize(uploads.maxBytes);
     const put = (key: string) =>
       new RawSocket(http.port).send(post('kv/put', { key: b64(key), value: 'A'.repeat(300_000) }));
     const gone = put('gone');
     gone.socket.end();
     const patient = put('patient');
-    await sleep(1_500);
-    for (const socket of silent) socket.end();
+    await expect.poll(() => uploads.waiterCount, { timeout: 60_000 }).toBe(2);
+    // A wait counts as long after a second.
+    await sleep(1_200);
+    for (const other of others) other.release();
     await patient.until(({ received }) => received.includes('200 OK'));
     await gone.until(({ closed }) => closed);
     patient.end();
