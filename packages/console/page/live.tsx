@@ -1,8 +1,8 @@
 /** Live: the changes under a prefix, as they happen. */
-import { toBytes, toText, type WatchEvent } from '@quorate/client/web';
+import { toBytes, toText, type Watch, type WatchEvent } from '@quorate/client/web';
 import { Activity, Eraser, Pause, Play } from 'lucide-preact';
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { errorText } from './lib/errors.ts';
 import { clockTime, count } from './lib/format.ts';
 import { bytesOf, type Key, keyOf, rangeOf, shown, typedKey } from './lib/keys.ts';
@@ -80,33 +80,41 @@ function useChanges(
   const [state, setState] = useState<'starting' | 'watching' | Error>('starting');
   const { client } = session();
   const spans = readableUnder(prefix);
+  /** For each span, the first revision that is still to come. A watch on another member goes on from there. */
+  const next = useMemo(() => new Map<number, number>(), [attempt, JSON.stringify(spans)]);
+  const kept = useRef(changes);
   useEffect(() => {
     const aborter = new AbortController();
     const { signal } = aborter;
-    let [kept, number] = [changes, changes[0]?.number ?? 0];
-    const timer = setInterval(() => setChanges(kept), DRAW_MS);
+    const timer = setInterval(() => setChanges(kept.current), DRAW_MS);
     const options = {
       previous: true,
       requireLeader: true,
       establishTimeoutMs: Number.POSITIVE_INFINITY,
       signal,
     };
-    const watches = spans.map((span) => client.watch(rangeOf(span), options));
+    const watches = spans.map((span, at) =>
+      client.watch(rangeOf(span), { ...options, startRevision: next.get(at) ?? 0 }),
+    );
     const fail = (error: Error): void => void (signal.aborted || setState(error));
     setState('starting');
     Promise.all(watches.map(({ created }) => created)).then(() => setState('watching'), fail);
-    const read = async (watch: (typeof watches)[number]): Promise<void> => {
+    const read = async (watch: Watch, at: number): Promise<void> => {
+      const { revision } = await watch.created;
+      if (!next.has(at)) next.set(at, revision + 1);
       for await (const { events } of watch) {
-        const time = new Date();
-        kept = trimmed([...events.map((event) => ({ ...event, time, number: ++number })).reverse(), ...kept]);
+        const [time, before] = [new Date(), kept.current[0]?.number ?? 0];
+        const added = events.map((event, index) => ({ ...event, time, number: before + index + 1 }));
+        kept.current = trimmed([...added.toReversed(), ...kept.current]);
+        if (events.length > 0) next.set(at, events.at(-1)!.kv.modRevision + 1);
       }
     };
-    for (const watch of watches) read(watch).catch(fail);
+    for (const [at, watch] of watches.entries()) read(watch, at).catch(fail);
     return () => {
       aborter.abort();
       clearInterval(timer);
     };
-  }, [client, attempt, JSON.stringify(spans)]);
+  }, [client, next]);
   return { changes, state };
 }
 

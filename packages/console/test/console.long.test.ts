@@ -2,6 +2,7 @@
  * The console in a real browser, against a cluster of three with authentication, and against etcd. Each test
  * fails on any error of the page, and on anything that its Content-Security-Policy had to stop.
  */
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type Client, connect, prefix } from '@quorate/client';
 import { Queue } from '@quorate/client/recipes';
@@ -119,7 +120,7 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
       kind: 'quorate',
       size: 3,
       electionMs: 5000,
-      flags: ['--bcrypt-cost=4'],
+      flags: ['--bcrypt-cost=4', '--auth-token-ttl=3600'],
       readyTimeoutMs: 240_000,
     });
     const endpoints = cluster.members.map(({ endpoint }) => endpoint);
@@ -360,13 +361,12 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
     await root.go('cluster');
     await root.click('Snapshot');
     const snapshot = await root.download('Download');
-    expect(snapshot.subarray(-32)).toEqual(
-      process.getBuiltinModule('crypto').hash('sha256', snapshot.subarray(0, -32), 'buffer'),
-    );
-    const [next] = cluster.others(await cluster.waitForLeader());
-    await root.click('Make leader', row(next!));
+    expect(snapshot.subarray(-32)).toEqual(hash('sha256', snapshot.subarray(0, -32), 'buffer'));
+    const { leader } = await admin.maintenance.status();
+    const next = (await admin.cluster.memberList()).members.find(({ id }) => id !== leader)!.name;
+    await root.click('Make leader', row(next));
     await root.confirm('Make leader');
-    await root.sees(/^Leader$/, row(next!));
+    await root.sees(/^Leader$/, row(next));
 
     await root.click('Add a member');
     await root.dialog.locator('[name=name]').fill('m4');
@@ -396,18 +396,15 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
 
   test('the page outlives the member that served it, tells of an outage, and recovers by itself', async () => {
     const [first, second, third] = cluster.members;
-    // A new page, so that it knows exactly these members.
-    const tab = await openFor(`${root.url}#/keys?key=/config/log-level`, 'root');
     await root.page.close();
-    const others = [second!, third!].map(({ endpoint }) =>
-      tab.page.waitForResponse((answer) => answer.url().includes(`${endpoint}/v3/`) && answer.ok()),
-    );
-    await Promise.all([tab.sees('info', tab.page.locator('.cm-content')), ...others]);
+    const tab = await openFor(`${root.url}#/live?prefix=/config/`, 'root');
+    await tab.sees('Watching');
     const put = (value: string) =>
       expect.poll(() => admin.kv.put('/config/log-level', value), WAIT).toBeDefined();
 
     await first!.end('SIGKILL');
     await put('after the kill');
+    // Live goes on from the revision that it had reached, so it has the changes from before its move.
     await tab.sees('after the kill');
     await tab.go('cluster');
     await tab.sees('No answer', tab.page.getByRole('row').filter({ hasText: 'm1' }));

@@ -19,7 +19,7 @@ import { POD } from './sample.ts';
 
 const RUNS = { seed: 1, numRuns: 300 };
 
-test('any key can be typed as it is shown', () => {
+test('any key can be typed as it is shown', async () => {
   const part = fc.constantFrom(
     '\\',
     'x',
@@ -31,7 +31,7 @@ test('any key can be typed as it is shown', () => {
     keyOf(Buffer.from('键')),
     keyOf(Buffer.from('\u202e')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: part }),
       (key) => typedKey(shown(key)) === key && !/\p{C}/u.test(shown(key)),
@@ -47,11 +47,11 @@ test('permissions that touch cover what none of them covers alone', () => {
   expect(within([prefixSpan('')], prefixSpan('\xff')).map(spanText)).toEqual(['\\xff*']);
 });
 
-test('indenting JSON keeps long numbers, the order of fields, and strings', () => {
+test('indenting JSON keeps long numbers, the order of fields, and strings', async () => {
   expect(indentJson('{"b":12345678901234567890,"1":[ ],"s":"a, \\"{"}')).toBe(
     '{\n  "b": 12345678901234567890,\n  "1": [],\n  "s": "a, \\"{"\n}',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), (json) => indentJson(json) === JSON.stringify(JSON.parse(json), null, 2)),
     RUNS,
   );

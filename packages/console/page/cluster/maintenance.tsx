@@ -3,7 +3,7 @@ import type { Alarm } from '@quorate/client/web';
 import { download } from '../lib/download.ts';
 import { size } from '../lib/format.ts';
 import { t } from '../lib/preferences.ts';
-import { memberClient, session } from '../lib/session.ts';
+import { reach, session } from '../lib/session.ts';
 import { ask } from '../ui/dialog.tsx';
 import { Field } from '../ui/parts.tsx';
 import type { ClusterState, MemberState } from './state.ts';
@@ -85,7 +85,7 @@ export function askDefragment(member: MemberState): void {
     ),
     action: t('Defragment', '碎片整理'),
     async run() {
-      await memberClient(member).maintenance.defragment({ timeoutMs: Number.POSITIVE_INFINITY });
+      await (await reach(member)).client.maintenance.defragment({ timeoutMs: Number.POSITIVE_INFINITY });
       return t(`${member.title} is defragmented.`, `${member.title} 的碎片已整理。`);
     },
   });

@@ -3,7 +3,7 @@
 import { startEnvironment } from '@quorate/client/tools';
 import { services } from '@quorate/proto';
 import { t } from '../lib/preferences.ts';
-import { memberClient, session } from '../lib/session.ts';
+import { reach, session } from '../lib/session.ts';
 import { ask } from '../ui/dialog.tsx';
 import { Field, Notice } from '../ui/parts.tsx';
 import type { ClusterState, MemberState } from './state.ts';
@@ -24,7 +24,7 @@ export function askLead(member: MemberState, leader: MemberState): void {
     ),
     action: t('Make leader', '设为领导者'),
     async run() {
-      await memberClient(leader).call(MoveLeader, { targetID: member.id }, 'write');
+      await (await reach(leader)).client.call(MoveLeader, { targetID: member.id }, 'write');
       return t(`${member.title} leads now.`, `${member.title} 现在是领导者。`);
     },
   });

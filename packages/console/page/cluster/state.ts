@@ -1,8 +1,7 @@
 /** Asks every member how it is doing. A member that is down, or a lost quorum, does not hide the others. */
 import type { Alarm, Member, Status } from '@quorate/client/web';
-import type { Site } from '../../src/site.ts';
 import type { Loading } from '../lib/load.ts';
-import { health, memberClient, memberUrl } from '../lib/session.ts';
+import { health, reach } from '../lib/session.ts';
 import { type Figures, figuresOf, parseMetrics, type Reading } from './metrics.ts';
 
 export interface MemberState extends Member {
@@ -63,25 +62,23 @@ export async function readCluster({ client, signal }: Loading<ClusterState>): Pr
 }
 
 async function readMember(member: Member, signal: AbortSignal): Promise<MemberState> {
-  const readStatus = async (): Promise<Status | null> => {
-    const status = await memberClient(member).maintenance.status({ timeoutMs: TIMEOUT_MS, signal });
-    // Members may all advertise the same address, such as that of a load balancer.
-    return status.header.memberId === member.id ? status : null;
-  };
-  const get = (path: string): Promise<Response> =>
-    fetch(`${memberUrl(member)}${path}`, {
+  const title = member.name || member.id.toString(16);
+  const silent = { ...member, title, version: '–', status: null, reading: null };
+  try {
+    const { url, client, build } = await reach(member);
+    const status = await client.maintenance.status({ timeoutMs: TIMEOUT_MS, signal });
+    // The address may be that of a load balancer.
+    if (status.header.memberId !== member.id) return silent;
+    const options = {
       signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
       cache: 'no-store',
-    });
-  const readMetrics = async (): Promise<Reading | null> =>
-    parseMetrics(await (await get('/metrics')).text(), Date.now());
-  const readBuild = async (): Promise<string | undefined> =>
-    ((await (await get('/console/site.json')).json()) as Site).build;
-  const status = await readStatus().catch(() => null);
-  const [reading, build] =
-    status === null
-      ? [null]
-      : await Promise.all([readMetrics().catch(() => null), readBuild().catch(() => undefined)]);
-  const version = build ?? (status ? `etcd API ${status.version}` : '–');
-  return { ...member, title: member.name || member.id.toString(16), version, status, reading };
+    } as const;
+    const metrics = await fetch(`${url}/metrics`, options)
+      .then((response) => response.text())
+      .catch(() => '');
+    const version = build ?? `etcd API ${status.version}`;
+    return { ...member, title, version, status, reading: parseMetrics(metrics, Date.now()) };
+  } catch {
+    return silent;
+  }
 }

@@ -5,6 +5,7 @@ import { isQueueKey } from '@quorate/proto';
 import { Lock } from 'lucide-preact';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { nullIfDenied } from '../lib/errors.ts';
 import { count } from '../lib/format.ts';
 import { type Key, keyOf, rangeOf, shown } from '../lib/keys.ts';
 import { type Loading, mapFew, useLoad } from '../lib/load.ts';
@@ -13,7 +14,7 @@ import { link } from '../lib/route.ts';
 import { preview } from '../lib/values.ts';
 import { Countdown, type Lease } from '../ui/countdown.tsx';
 import { Await, Badge, Card, Empty, Notice, ShowMore, Table } from '../ui/parts.tsx';
-import { nullIfDenied, readLeases } from './read.ts';
+import { readLeases } from './read.ts';
 
 interface Line {
   readonly name: Key;

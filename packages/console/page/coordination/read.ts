@@ -1,5 +1,5 @@
 /** Finds leases, and the names of queues and services, as far as the user may see them. */
-import { hasCode } from '../lib/errors.ts';
+import { hasCode, nullIfDenied } from '../lib/errors.ts';
 import { bytesOf, type Key, keyOf, rangeOf } from '../lib/keys.ts';
 import { type Loading, mapFew } from '../lib/load.ts';
 import { readableUnder, session } from '../lib/session.ts';
@@ -14,11 +14,6 @@ export interface Part<T> {
 
 /** A user who may not list all leases sees those of so many keys of each range. */
 const MAX_KEYS = 2000;
-
-export function nullIfDenied(error: unknown): null {
-  if (!hasCode(error, 'PERMISSION_DENIED')) throw error;
-  return null;
-}
 
 async function leaseIds({ client, signal }: Reading): Promise<Part<bigint>> {
   const all = await client.lease.list({ signal }).catch(nullIfDenied);

@@ -6,6 +6,11 @@ export function hasCode(error: unknown, ...codes: ClientError['code'][]): boolea
   return error instanceof ClientError && codes.includes(error.code);
 }
 
+export function nullIfDenied(error: unknown): null {
+  if (!hasCode(error, 'PERMISSION_DENIED')) throw error;
+  return null;
+}
+
 export function needsLogin(error: unknown): boolean {
   return hasCode(error, 'USER_EMPTY', 'INVALID_AUTH_TOKEN', 'AUTH_OLD_REVISION', 'AUTH_FAILED');
 }

@@ -4,8 +4,9 @@
 import { batch, type Signal, signal } from '@preact/signals';
 import { type Client, type Credentials, connect, type Member } from '@quorate/client/web';
 import type { Site } from '../../src/site.ts';
-import { hasCode, needsLogin } from './errors.ts';
+import { hasCode, needsLogin, nullIfDenied } from './errors.ts';
 import { covers, type Key, prefixSpan, type Span, within } from './keys.ts';
+import { t } from './preferences.ts';
 import { ALL_RIGHTS, type Rights, readRoles, rightsOf } from './rights.ts';
 
 export interface Session {
@@ -34,6 +35,8 @@ export const current: Signal<Session | null> = signal(null);
 export const refreshes: Signal<number> = signal(0);
 
 const BEAT_MS = 2000;
+const CHECK = { timeoutMs: 2 * BEAT_MS };
+const LIST_MEMBERS_MS = 30_000;
 /** The gateway lies beside the page, also where a proxy serves both under a path. */
 const HOME = new URL('..', location.href).href.replace(/\/$/, '');
 
@@ -43,6 +46,9 @@ let login: { readonly user: string; readonly auth: Credentials } | null = JSON.p
   sessionStorage.getItem('login') ?? 'null',
 );
 let clients = new Map<string, Client>();
+/** Where calls go. It moves to another member when this one fails. A proxy does that by itself. */
+let endpoint = HOME;
+let listed = { members: [] as readonly Member[], timeMs: Number.NEGATIVE_INFINITY };
 
 export const session = (): Session => current.value!;
 
@@ -67,30 +73,41 @@ export function readableUnder(prefix: Key): Span[] {
   return within(session().rights.readable, prefixSpan(prefix));
 }
 
-/** Where this browser reaches one member. Undefined if the member has not started, or has no HTTP address. */
-export function memberUrl({ id, clientUrls }: Member): string | undefined {
-  if (site!.servedBy === 'proxy')
-    return clientUrls.length > 0 ? `${HOME}/members/${id.toString(16)}` : undefined;
-  return site!.memberId === id.toString(16) ? HOME : clientUrls.find((url) => /^https?:/.test(url));
+export interface Reached {
+  readonly url: string;
+  /** For calls that concern this one member. */
+  readonly client: Client;
+  readonly build: string | undefined;
 }
 
-/** A client for calls that concern one member. */
-export function memberClient(member: Member): Client {
-  const url = memberUrl(member);
-  if (url === undefined) throw new Error('This member has no address that a browser can use.');
-  return clientFor(url, false);
+/**
+ * Finds one member. What it advertises, such as `localhost:2379`, may be another cluster as seen from this
+ * browser. So whatever answers there has to name the member before it gets a call or a password.
+ * @throws Error if the member is down, or has no address that this browser can use
+ */
+export async function reach({ id, clientUrls }: Member): Promise<Reached> {
+  const memberId = id.toString(16);
+  const at = (url: string, build?: string): Reached => ({ url, client: clientFor(url), build });
+  if (site!.servedBy === 'proxy') return at(`${HOME}/members/${memberId}`);
+  if (site!.memberId === memberId) return at(HOME, site!.build);
+  for (const url of clientUrls.filter((each) => /^https?:/.test(each))) {
+    const found = await readSite(url).catch(() => null);
+    if (found?.memberId === memberId) return at(url, found.build);
+  }
+  throw new Error(t('This browser cannot reach the member.', '本浏览器无法访问该成员。'));
 }
 
-function clientFor(endpoints: string, followMembers: boolean): Client {
-  const name = `${endpoints} ${followMembers}`;
-  const client =
-    clients.get(name) ?? connect({ endpoints, followMembers, ...(login && { auth: login.auth }) });
-  clients.set(name, client);
+async function readSite(url: string): Promise<Site> {
+  return (await fetch(`${url}/console/site.json`, { signal: AbortSignal.timeout(CHECK.timeoutMs) })).json();
+}
+
+function clientFor(url: string): Client {
+  const client = clients.get(url) ?? connect({ endpoints: url, ...(login && { auth: login.auth }) });
+  clients.set(url, client);
   return client;
 }
 
-/** It goes on with the other members if the one that served the page fails. A proxy does that by itself. */
-const clusterClient = (): Client => clientFor(HOME, site!.servedBy === 'member');
+const clusterClient = (): Client => clientFor(endpoint);
 
 /** @throws ClientError AUTH_FAILED */
 export async function logIn(user: string, password: string): Promise<void> {
@@ -125,7 +142,9 @@ export async function pause(ms: number): Promise<void> {
 
 async function beat(): Promise<void> {
   const began = clients;
-  const found = await check().catch((error: unknown): Health => (needsLogin(error) ? 'login' : 'offline'));
+  let found = await check().catch(healthAfter);
+  if ((found === 'offline' || found === 'no-leader') && (await failOver(found)))
+    found = await check().catch(healthAfter);
   // A login has replaced the clients meanwhile, and has its own beat.
   if (began !== clients) return;
   batch(() => {
@@ -134,19 +153,40 @@ async function beat(): Promise<void> {
   });
 }
 
+const healthAfter = (error: unknown): Health => (needsLogin(error) ? 'login' : 'offline');
+
+async function probe(client: Client): Promise<Health> {
+  // etcd may give its status only to root.
+  return (await client.maintenance.status(CHECK).catch(nullIfDenied))?.leader === 0n ? 'no-leader' : 'ok';
+}
+
+/** @returns whether it has moved to a member that is doing better */
+async function failOver(present: Health): Promise<boolean> {
+  for (const member of listed.members) {
+    const other = await reach(member).catch(() => null);
+    if (other === null || other.url === endpoint) continue;
+    const found = await probe(other.client).catch(healthAfter);
+    if (found === 'offline' || found === present) continue;
+    endpoint = other.url;
+    return true;
+  }
+  return false;
+}
+
 async function check(): Promise<Health> {
-  site ??= (await (await fetch('site.json')).json()) as Site;
+  site ??= await readSite(HOME);
   const client = clusterClient();
-  const options = { timeoutMs: 2 * BEAT_MS };
-  // etcd answers some of these only to root.
-  const unlessDenied = (error: unknown): null => {
-    if (!hasCode(error, 'PERMISSION_DENIED')) throw error;
-    return null;
-  };
-  const status = await client.maintenance.status(options).catch(unlessDenied);
-  const hasLeader = status?.leader !== 0n;
-  if (!hasLeader && current.value !== null) return 'no-leader';
-  const auth = await client.auth.status(options).catch(unlessDenied);
+  const found = await probe(client);
+  if (site.servedBy === 'member' && performance.now() - listed.timeMs > LIST_MEMBERS_MS) {
+    const { members } = await client.cluster.memberList({ serializable: true, ...CHECK });
+    listed = { members, timeMs: performance.now() };
+  }
+  // Without a leader, rights can neither change nor be read.
+  if (found === 'no-leader' && current.value !== null) {
+    if (current.value.client !== client) current.value = { ...current.value, client };
+    return found;
+  }
+  const auth = await client.auth.status(CHECK).catch(nullIfDenied);
   const isAuthEnabled = auth?.enabled ?? true;
   const authRevision = auth?.authRevision ?? 0;
   const known = current.value;
@@ -160,7 +200,7 @@ async function check(): Promise<Health> {
     if (client !== clusterClient()) return health.value;
     current.value = { site, client, rights, isAuthEnabled, authRevision, user, isLoggedIn: login !== null };
   }
-  return hasLeader ? 'ok' : 'no-leader';
+  return found;
 }
 
 async function readRights(client: Client, user: string): Promise<Rights> {
