@@ -36,12 +36,14 @@ for (const keys of [10, 1_000_000]) {
     await devTools.send('Performance.enable', { timeDomain: 'threadTicks' });
     await page.goto(`http://${server.endpoint}/console/`, { waitUntil: 'commit' });
     // The page's own clock starts with the navigation.
-    const shown = await page.waitForFunction(
-      `document.querySelector('td a') && document.querySelector('.tree ul ul a') && performance.now()`,
-    );
+    const timeMs = await page.evaluate<number>(`(async () => {
+      while (!(document.querySelector('td a') && document.querySelector('.tree ul ul a')))
+        await new Promise(requestAnimationFrame);
+      return performance.now();
+    })()`);
     const { metrics } = await devTools.send('Performance.getMetrics');
     const cpuSec = metrics.find(({ name }) => name === 'TaskDuration')!.value;
-    runs.push({ timeMs: Number(await shown.jsonValue()), cpuMs: 1000 * cpuSec });
+    runs.push({ timeMs, cpuMs: 1000 * cpuSec });
     await page.close();
   }
   const median = (field: 'timeMs' | 'cpuMs'): string =>

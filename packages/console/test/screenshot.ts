@@ -44,8 +44,8 @@ const views = folder
 for (const [name, address, text] of views) {
   await page.goto(`http://${endpoint}/console/#/${address}`);
   await page.getByText(text).first().waitFor();
-  // Live and the charts need something to happen.
-  for (let round = 0; round < (name === 'cluster' ? 60 : 4); round++) {
+  // Live, Top and the charts need something to happen.
+  for (let round = 0; round < (name === 'cluster' || name === 'top' ? 30 : 4); round++) {
     if (folder) await admin.kv.put(`/flags/rollout-${round % 3}`, `{"percent":${round}}`);
     await page.waitForTimeout(200);
   }

@@ -159,7 +159,7 @@ export function Table<Row>({ label, rows, id, columns }: TableProps<Row>): VNode
           {rows.map((row) => (
             <tr key={String(id(row))}>
               {used.map(({ title, kind, cell }) => (
-                <td key={title} class={kind}>
+                <td key={title} class={kind} data-title={title}>
                   {cell(row)}
                 </td>
               ))}
