@@ -110,6 +110,7 @@ async function serve(config: ServerConfig): Promise<void> {
   const upkeep = setupDir === null ? null : await import('./setup/upkeep.ts');
   upkeep?.keepRenewing(setupDir!, log);
   try {
+    upkeep?.refuseLostData(setupDir!, config);
     server = await startServer(config, {
       ...nodeWorld(log),
       build: quorateVersion(),

@@ -36,6 +36,10 @@ export const hostOf = (url: string): string => new URL(url).hostname.replace(/^\
 /** A name may stand for any of the machine's addresses. Every port demands a certificate or a token. */
 export const listenHostOf = (host: string): string => (isIP(host) === 0 ? '0.0.0.0' : host);
 
+/** A folder may exist and be empty, as a mount point is, or one that somebody has cleared. */
+export const holdsData = (dataDirectory: string): boolean =>
+  ['store', 'wal'].some((name) => existsSync(join(dataDirectory, name)));
+
 export class SetupFolder {
   readonly path: string;
   readonly configFile: string;

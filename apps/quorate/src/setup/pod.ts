@@ -15,7 +15,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, ClientError, type Member } from '@quorate/client';
 import { type Authorities, replaceFile } from '@quorate/server/pki';
-import { type Flags, hostOf, listenHostOf, type Place, type SetupFolder, urlOf } from './folder.ts';
+import {
+  type Flags,
+  holdsData,
+  hostOf,
+  listenHostOf,
+  type Place,
+  type SetupFolder,
+  urlOf,
+} from './folder.ts';
 import { admitLearner, removeMember } from './membership.ts';
 
 export interface PodSet {
@@ -70,8 +78,8 @@ export async function preparePod(folder: SetupFolder, set: PodSet, pod: Pod): Pr
     if (existsSync(folder.dataDirectory)) renameSync(folder.dataDirectory, aside);
     rmSync(admissionFile);
   }
-  // The data folder is made at once, so that a pod which has lost only that is not started as its old member.
-  if (!existsSync(admissionFile) || !existsSync(folder.dataDirectory)) {
+  // Without data, the flags of its first start would found a second cluster, or bring back its old member.
+  if (!existsSync(admissionFile) || !holdsData(folder.dataDirectory)) {
     await using _waiting = await answerWhileEmpty(folder, place, pod.metricsPort);
     const flags = await untilDone(set, async () => {
       const empty = await Promise.all(others.map((ordinal) => isEmpty(folder, set, ordinal)));
@@ -79,7 +87,6 @@ export async function preparePod(folder: SetupFolder, set: PodSet, pod: Pod): Pr
       folder.markUnfinished({ kind: 'init', invitePort: 0, invitations: 0 });
       return { 'initial-cluster-token': randomBytes(8).toString('hex') };
     });
-    mkdirSync(folder.dataDirectory, { recursive: true, mode: 0o700 });
     replaceFile(admissionFile, JSON.stringify(flags));
   }
   const metrics = urlOf(listenHostOf(place.host), pod.metricsPort).replace('https', 'http');
@@ -204,7 +211,11 @@ export async function resize(folder: SetupFolder, set: PodSet): Promise<void> {
     return ordinal >= set.replicas && host === hostAt(set, ordinal);
   };
   await untilDone(set, async () => {
-    await client.kv.put(REPLICAS_KEY, String(set.replicas));
+    await client.kv.put(REPLICAS_KEY, String(set.replicas)).catch(async (error: unknown) => {
+      // A full store must not hold up an upgrade that keeps the number, since that may raise the quota.
+      const stored = (await client.kv.get(REPLICAS_KEY))?.text;
+      if (Number(stored ?? (await client.cluster.memberList()).members.length) !== set.replicas) throw error;
+    });
     const surplus = (await client.cluster.memberList()).members.filter(isSurplus);
     for (const { id, name } of surplus) {
       await removeMember(client, id);

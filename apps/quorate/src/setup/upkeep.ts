@@ -1,14 +1,29 @@
 /** What a member with `--setup-dir` does besides serving: it renews its certificates, and ends its setup. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, ClientError } from '@quorate/client';
-import type { Logger, ServerConfig } from '@quorate/server';
-import { type Flags, SetupFolder } from './folder.ts';
+import { ConfigError, type Logger, type ServerConfig } from '@quorate/server';
+import { type Flags, holdsData, SetupFolder } from './folder.ts';
 import { invite } from './invitation.ts';
 import { promoteLearner, unless } from './membership.ts';
 
-const RENEWAL_CHECK_MS = 60 * 60_000;
+const HOUR_MS = 60 * 60_000;
+const RENEWAL_CHECK_MS = HOUR_MS;
 const RETRY_MS = 500;
-export const INVITATION_VALIDITY_MS = 60 * 60_000;
+export const INVITATION_VALIDITY_MS = HOUR_MS;
+
+/**
+ * Without its data, the founder's configuration would make an empty cluster without authentication, which
+ * all clients trust.
+ * @throws ConfigError
+ */
+export function refuseLostData(setupDirectory: string, { dataDir }: ServerConfig): void {
+  const folder = new SetupFolder(setupDirectory);
+  if (folder.unfinished !== null || holdsData(dataDir)) return;
+  throw new ConfigError(
+    `this member has run before, but ${dataDir} holds no data. Put the data back, or restore a backup there. ` +
+      `To replace the member instead, run \`quoratectl member remove\` on another, erase ${folder.path}, and join again`,
+  );
+}
 
 /** The first check precedes the start, since the certificates may have expired while the member was down. */
 export function keepRenewing(setupDirectory: string, log: Logger): void {
@@ -59,13 +74,25 @@ export async function finishSetup(setupDirectory: string, config: ServerConfig, 
 /** Without compaction a database fills up, and few programs read history that is older than a day. */
 export const DEFAULT_FLAGS: Flags = { 'auto-compaction-retention': '24h' };
 
-/** A new member backs up to the same place, and to the same keys, as the one that invites it. */
-export function inheritedFlags({ backup }: ServerConfig): Flags {
-  if (backup === null) return DEFAULT_FLAGS;
+/**
+ * A new member backs up as the one that invites it does. It also gets that one's retention and quota, since
+ * any member may compact the history of all, or raise the alarm that stops their writes.
+ */
+export function inheritedFlags({ autoCompaction, quotaBytes, backup }: ServerConfig): Flags {
   return {
-    ...DEFAULT_FLAGS,
-    'backup-to': backup.locationText,
-    'backup-encrypt-to': backup.recipients.join(),
+    ...compactionFlags(autoCompaction),
+    ...(quotaBytes !== 0 && { 'quota-backend-bytes': quotaBytes }),
+    ...(backup && { 'backup-to': backup.locationText, 'backup-encrypt-to': backup.recipients.join() }),
+  };
+}
+
+function compactionFlags(policy: ServerConfig['autoCompaction']): Flags {
+  if (policy === null) return {};
+  if (policy.mode === 'revision')
+    return { 'auto-compaction-mode': 'revision', 'auto-compaction-retention': `${policy.retainedRevisions}` };
+  const { periodMs } = policy;
+  return {
+    'auto-compaction-retention': periodMs % HOUR_MS === 0 ? `${periodMs / HOUR_MS}h` : `${periodMs}ms`,
   };
 }
 

@@ -1,0 +1,112 @@
+/** `quorate init` and `quorate pod` with lost data, a full store or changed settings. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Pki } from '@quorate/server/pki';
+import { freePorts, serverCommand, spawnBound } from '@quorate/testing';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+
+const top = mkdtempSync(join(tmpdir(), 'quorate-setup-faults-'));
+const children = [];
+afterAll(async () => {
+  await Promise.all(children.map((child) => child.kill()));
+  rmSync(top, { recursive: true });
+});
+const ports = await freePorts(8);
+
+function quorate(name, ...words) {
+  const { program, leading } = serverCommand('quorate');
+  const child = spawnBound(program, [...leading, ...words], {
+    env: { ...process.env, QUORATE_DIR: join(top, name) },
+  });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (chunk) => {
+      output += chunk;
+    });
+  const ended = once(child, 'close').then(([code]) => code);
+  const running = {
+    ended,
+    /** Resolves with the first match. */
+    says: (pattern) =>
+      vi.waitFor(() => pattern.exec(output)?.[0] ?? expect.fail(output), { timeout: 120_000, interval: 100 }),
+    kill: () => {
+      child.kill('SIGKILL');
+      return ended;
+    },
+  };
+  children.push(running);
+  return running;
+}
+
+describe('a member from init', () => {
+  const place = (name, at) => [
+    '--host=127.0.0.1',
+    `--name=${name}`,
+    `--client-port=${ports[at]}`,
+    `--peer-port=${ports[at + 1]}`,
+  ];
+  const configFile = (name) => join(top, name, 'quorate.yaml');
+  let founder: ReturnType<typeof quorate>;
+  beforeAll(async () => {
+    founder = quorate('a', 'init', '--members=1', ...place('a', 0));
+    await founder.says(/authentication is on/);
+  }, 120_000);
+
+  test('passes its retention and its quota on to a member that it invites', async () => {
+    writeFileSync(configFile('a'), readFileSync(configFile('a'), 'utf8').replace('"24h"', '"720h"'));
+    appendFileSync(configFile('a'), 'quota-backend-bytes: 6000000000\n');
+    const command = await quorate('a', 'invite', `--invite-port=${ports[4]}`).says(/join 127.*(?=\n)/);
+    await quorate('b', ...command.split(' '), ...place('b', 2)).says(/joined the cluster as a voter/);
+    expect(readFileSync(configFile('b'), 'utf8')).toContain('auto-compaction-retention: "720h"\n');
+    expect(readFileSync(configFile('b'), 'utf8')).toContain('quota-backend-bytes: 6000000000\n');
+  });
+
+  test('founds no second cluster after it has lost its data', async () => {
+    await founder.kill();
+    rmSync(join(top, 'a/data'), { recursive: true });
+    const again = quorate('a', '--config-file', configFile('a'));
+    expect(await again.says(/holds no data|serving client requests/)).toBe('holds no data');
+    expect(await again.ended).toBe(1);
+  });
+});
+
+describe('pods', () => {
+  const set = [
+    '--hosts=127.0.78.1{n}',
+    '--replicas=2',
+    `--authority-dir=${top}/pki`,
+    `--client-port=${ports[5]}`,
+    `--peer-port=${ports[6]}`,
+  ];
+  const start = (n) =>
+    quorate(
+      `p-${n}`,
+      'pod',
+      ...set,
+      `--name=p-${n}`,
+      `--metrics-port=${ports[7]}`,
+      '--flag=quota-backend-bytes=1',
+    );
+  let first: ReturnType<typeof quorate>;
+  beforeAll(async () => {
+    new Pki(top, { wallMs: Date.now, randomBytes }).create('authority', [], null);
+    first = start(0);
+    await start(1).says(/joined the cluster as a voter/);
+    await first.says(/authentication is on/);
+  }, 240_000);
+
+  test('a full store does not hold up an upgrade, which may be the one that raises its quota', async () => {
+    const job = quorate('resize', 'resize', ...set);
+    expect(await job.ended).toBe(0);
+  });
+
+  test('the first founds no second cluster after its data folder was emptied', async () => {
+    await first.kill();
+    rmSync(join(top, 'p-0/data'), { recursive: true });
+    mkdirSync(join(top, 'p-0/data'));
+    expect(await start(0).says(/Waiting for the cluster|starting quorate/)).toBe('Waiting for the cluster');
+  });
+});
