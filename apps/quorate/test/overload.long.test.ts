@@ -73,7 +73,7 @@ test('2,000 long polls, 1,000 barrier waiters, 200 queue takers and 200 listers 
     for (let sent = 0; sent < count; sent += 200) {
       waiters.push(...times(200, one));
       const taken = async () => (await heldBytes()) / bytesEach + refused;
-      await expect.poll(taken, { ...PATIENCE, interval: 50 }).toBe(waiters.length);
+      await expect.poll(taken, PATIENCE).toBe(waiters.length);
     }
   }
   await wait(200, 'POST', '/queues/q/take?wait=600');

@@ -93,6 +93,28 @@ test('a stalled connection holds another up for two turns, however many requests
   expect(await started(stalled)).toEqual([1, 3]);
 });
 
+test('a slow handler holds the next request back, but not for ever', async () => {
+  const peer = connect();
+  await begin(peer, [1, 3]);
+  await finish(peer, 1);
+  advance(7_000);
+  expect(await started(peer)).toEqual([1]);
+  advance(4_500);
+  expect(await started(peer)).toEqual([1, 3]);
+});
+
+test('requests whose handlers run keep their room, however quickly further ones could arrive', async () => {
+  start({ streamWindowBytes: WINDOW_BYTES, concurrentUploadBytes: 8 * request.length }, { minTimeMs: 0 });
+  const peer = connect();
+  await begin(
+    peer,
+    Array.from({ length: 20 }, (_, at) => 2 * at + 1),
+  );
+  const first = await started(peer);
+  for (const id of first) await finish(peer, id);
+  expect(await started(peer)).toEqual(first);
+});
+
 test('a mere claim starts at once if there is room, but gets no place in line', async () => {
   const peer = connect();
   await begin(peer, [1, 3], 10);

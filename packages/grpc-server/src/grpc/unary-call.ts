@@ -24,6 +24,14 @@ const PARTS_FROM_BYTES = 8 * 1024;
  */
 const END_WINDOW_BYTES = 1;
 
+/** An upload that has gained so much is not stalled. A trickle must not keep its turn for minutes. */
+const PROGRESS_BYTES = 64 * 1024;
+/**
+ * A slow disk must hold uploads back, or they would pile up behind it. A call that waits for ever must not.
+ */
+const HANDLER_GRACE_MS = 10_000;
+const GO_ON_WITHOUT_TURN = (): void => {};
+
 /** The connections of a Unix socket have no addresses of their own, so those that upload get numbers. */
 const owners = new WeakMap<object, string>();
 let ownerCount = 0;
@@ -71,6 +79,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     );
     const reader = this.#reader;
     reader.feed(bytes, start, end);
+    if (this.#upload?.bytes && reader.held % PROGRESS_BYTES < end - start) this.#renewTurn(this.#upload, 0);
     // statuscodes.md: "Request cardinality violation (method requires exactly one request but client sent
     // some other number of requests)" is UNIMPLEMENTED.
     if (reader.needed < 0)
@@ -123,7 +132,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     const peer = owners.getOrInsertComputed(this.connection, () => `${++ownerCount}`);
     const upload = uploads.open(peer);
     const granted = (): void => {
-      upload.stalled(() => {});
+      upload.stalled(GO_ON_WITHOUT_TURN);
       reader.expectedBytes = Number.POSITIVE_INFINITY;
       this.stream.replenishWindow(reader.held, reader.needed + END_WINDOW_BYTES);
     };
@@ -137,6 +146,11 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     return true;
   }
 
+  #renewTurn(upload: Reservation, graceMs: number): void {
+    upload.progressed();
+    upload.stalled(GO_ON_WITHOUT_TURN, graceMs);
+  }
+
   /** The request takes no more memory, here or in the handler. */
   #markAnswered(): void {
     this.#phase = 'answered';
@@ -147,6 +161,11 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     const { memory } = reader;
     const message = reader.next();
     if (message === undefined) throw new GrpcError(Status.INTERNAL, 'unexpected EOF');
+    if (this.#upload !== undefined) {
+      // It counts again even if it has lost its turn on the way.
+      if (this.#upload.bytes === 0) this.#upload.resize(message.length);
+      this.#renewTurn(this.#upload, HANDLER_GRACE_MS);
+    }
     this.#run(this.plain(message, reader.compressed));
     if (memory !== null) this.environment.reassemblyPool.release(memory);
   }

@@ -191,8 +191,8 @@ export class Budget {
       return false;
     }
 
-    stalled(onEvicted: () => void): void {
-      this.#budget.#stalls.add(this, () => {
+    stalled(onEvicted: () => void, graceMs = 0): void {
+      this.#budget.#stalls.add(this, graceMs, () => {
         this.release();
         onEvicted();
       });

@@ -17,9 +17,9 @@ export class Stalls<Holder> {
   }
 
   /** A holder that is stalled already keeps its time. */
-  add(holder: Holder, evict: () => void): void {
+  add(holder: Holder, graceMs: number, evict: () => void): void {
     if (this.#maxMs === undefined) return;
-    this.#stalled.getOrInsert(holder, { sinceMs: this.#clock.monotonicMs(), evict });
+    this.#stalled.getOrInsert(holder, { sinceMs: this.#clock.monotonicMs() + graceMs, evict });
     this.#checkLater(this.#maxMs);
   }
 

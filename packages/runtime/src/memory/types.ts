@@ -34,8 +34,9 @@ export interface Reservation extends Disposable {
   /**
    * Says that it is waiting for its client. If that outlasts the budget's `maxStallMs` and the budget is
    * full, it is released and `onEvicted` is called.
+   * @param graceMs is added to that time
    */
-  stalled(onEvicted: () => void): void;
+  stalled(onEvicted: () => void, graceMs?: number): void;
   /** Ends a stall. */
   progressed(): void;
   /** Empties it, and ends its wait or its stall. It may be released again, or used again. */
