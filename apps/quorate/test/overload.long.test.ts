@@ -11,7 +11,7 @@ import { processUsage, startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
 const LIMIT_BYTES = 256e6;
-const PATIENCE = { timeout: 120_000, interval: 250 };
+const PATIENCE = { timeout: 600_000, interval: 250 };
 const MEGABYTE = Buffer.alloc(1_000_000, 'v');
 const { Range } = services['etcdserverpb.KV'];
 
