@@ -1,11 +1,12 @@
 /**
  * Page counts at a fixed revision are derived from the previous page, never from a state that did not exist.
  */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
 import { type MvccStore, openStore } from '../store.ts';
 import type { Callback, RangePage, RangeResult } from '../types.ts';
 import { PageCounts } from './page-counts.ts';
+import { ReadView } from './view.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
@@ -137,6 +138,20 @@ test('a count of the recent past takes back the changes since, instead of visiti
     store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 1 }, done),
   );
   expect([result.count, turnCount]).toEqual([4_000, 0]);
+});
+
+test('a count of keys that were created again since reads the log once, instead of the history of each key', () => {
+  const keys = numberedKeys(4_000);
+  const { store, turns } = storeOfKeys(...keys.slice(100));
+  const { revision } = store;
+  for (let at = 100; at < 4_000; at += 100) remove(store, keys[at]!, keys[at + 100] ?? 'l');
+  for (let at = 0; at < 3_500; at += 100) put(store, ...keys.slice(at, at + 100));
+  using visits = vi.spyOn(ReadView.prototype, 'existsAt');
+  const { result } = inTurns<RangeResult>(turns, (done) =>
+    store.range({ key: bytes('k000200'), end: bytes('l'), revision, limit: 0, countOnly: true }, done),
+  );
+  expect(result.count).toBe(3_800);
+  expect(visits.mock.calls.length).toBeLessThan(400);
 });
 
 test('a count of the past reads none of the updates that follow the last creation or deletion', () => {

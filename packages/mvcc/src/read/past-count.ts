@@ -17,6 +17,11 @@ const RECORD_COST = 2;
 const BYTES_PER_COST = 2 << 10;
 /** This share of the budget is spent before the log's whole cost is judged by its beginning. */
 const SAMPLE_SHARE = 1 / 8;
+/** Looking a record up costs as much as visiting this many keys. */
+const LOOKUP_COST = 6;
+/** The lookups of all keys are judged by this share of them, which is visited in small batches. */
+const KEY_SAMPLE_SHARE = 1 / 16;
+const SAMPLE_BATCH_KEYS = 32;
 
 const parts = new KeyValueParts();
 
@@ -38,8 +43,42 @@ export function countPast(
   // The log is whole only from the compact revision on.
   const known = view.pages.nearest(revision, range, view.compactRevision);
   const isNearer = known !== null && Math.abs(known.revision - revision) < last - revision;
-  if (isNearer) return fromLog(view, range, revision, known, Math.max(current, known.left));
-  return fromLog(view, range, revision, { revision: Math.max(last, revision), left: current }, current);
+  const start = isNearer ? known : { revision: Math.max(last, revision), left: current };
+  return fromLogIfCheaper(view, range, revision, start, Math.max(current, start.left));
+}
+
+/** A key that was created again since `revision` costs lookups, which justify a longer stretch of the log. */
+function* fromLogIfCheaper(
+  view: ReadView,
+  range: ByteRange,
+  revision: number,
+  known: KnownCount,
+  keys: number,
+): PastCount {
+  const count = yield* fromLog(view, range, revision, known, keys);
+  if (count !== -1 || keys <= BATCH_KEYS) return count;
+  const lookups = yield* expectedLookups(view, range, revision, keys);
+  return lookups === 0 ? -1 : yield* fromLog(view, range, revision, known, keys + LOOKUP_COST * lookups);
+}
+
+/** Estimates how many records a visit of all `keys` would look up, from a share of them at the start. */
+function* expectedLookups(view: ReadView, range: ByteRange, revision: number, keys: number): Steps<number> {
+  let lookups = 0;
+  let sampled = 0;
+  for (let at: Uint8Array | null = range.low; at !== null && sampled < KEY_SAMPLE_SHARE * keys;) {
+    const before = view.records.peekedCount;
+    const end = sampled + SAMPLE_BATCH_KEYS;
+    at = view.heads.walk(at, range.high, view.deletedAfter(revision), (head) => {
+      if (sampled === end) return false;
+      sampled++;
+      view.existsAt(head, revision);
+      return true;
+    });
+    lookups += view.records.peekedCount - before;
+    if (lookups === 0) return 0;
+    yield;
+  }
+  return (lookups * keys) / Math.max(1, sampled);
 }
 
 /** Subtracts the keys between the end of that page and `low`. */
