@@ -29,7 +29,7 @@ const OUTPUT: Record<string, RegExp> = {
   'backup.md': /precious\nvalue\n.*files are intact.*precious\nvalue\n/s,
   'doctor.md': /ok +ports\n/,
   'clusters.md': /promoted.*removed.*greeting\nhello\n.*greeting\nhello\n/s,
-  'moving-from-etcd.md': /written-by\nquorate\n/,
+  'moving-from-etcd.md': /Quorate is open.*meanwhile\nfollowed\n.*written-by\nquorate\n/s,
   'security.md':
     /permission denied\n.*\/app\/greeting\nhello\n.*permission denied\n.*refused_total\{reason="revoked",scope="client"\}/s,
 };

@@ -1,6 +1,7 @@
 /** Commands for snapshots and for the files of stopped members. */
 import type { Command, CommandGroup } from './command.ts';
 import type { FlagSpecs } from './flags.ts';
+import { moveCommands } from './registry-move.ts';
 
 /** Flags that describe the member and cluster to create. */
 const newMember: FlagSpecs = {
@@ -80,6 +81,11 @@ export const snapshotCommands: CommandGroup = {
           type: 'bool',
           default: 'false',
           help: 'Ignore snapshot integrity hash value (required if copied from data directory)',
+        },
+        follow: {
+          type: 'bool',
+          default: 'false',
+          help: 'Make a member that turns clients away, for `migrate follow` and `migrate cutover`',
         },
         'initial-memory-map-size': {
           type: 'int',
@@ -208,6 +214,7 @@ export const offlineCommands: readonly (Command | CommandGroup)[] = [
         },
         load: async () => (await import('./commands/migrate.ts')).fromEtcd,
       },
+      ...moveCommands,
     ],
   },
 ];

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import type { Store, StoreBuilder } from '@quorate/mvcc';
 
 /** Alarms name the old members. If the new ones lack space, they raise their own. */
-const OLD_CLUSTER_TABLES = new Set(['members', 'members_removed', 'cluster', 'alarms', 'state-hash']);
+const OLD_CLUSTER_TABLES = new Set(['members', 'members_removed', 'cluster', 'alarms', 'state-hash', 'move']);
 const COPY_BYTES = 1024 * 1024;
 
 export async function copyState(store: Store, builder: StoreBuilder): Promise<void> {

@@ -15,6 +15,7 @@ export { type ClusterPlan, parseInitialCluster } from './cluster-plan.ts';
 export { clusterIdOf, copyFolder } from './copy.ts';
 export { defragmentFolder } from './defragment.ts';
 export { OfflineError, type OfflineProblem } from './errors.ts';
+export { readAuthRows } from './etcd-format/etcd-database.ts';
 export { hashFile } from './hash.ts';
 export { type MigrateOptions, migrateFromEtcd } from './migrate.ts';
 export { type Restored, type RestoreOptions, restoreSnapshot } from './restore.ts';

@@ -21,6 +21,8 @@ import {
   AuthStore,
   BOOTSTRAP_TERM,
   encodeAlarmKey,
+  followingRow,
+  MOVE_TABLE,
   STORE_FOLDER,
   StateHash,
 } from '@quorate/server/internal';
@@ -43,6 +45,8 @@ export interface RestoreOptions extends NewFolder, ClusterPlan {
   readonly bumpRevision?: number | undefined;
   /** As in etcdutl, must be set exactly when `bumpRevision` is positive. */
   readonly markCompacted?: boolean;
+  /** The cluster keeps the snapshot's revision, and turns clients away until `migrate cutover` opens it. */
+  readonly follow?: boolean;
 }
 
 export interface Restored {
@@ -55,20 +59,26 @@ export interface Restored {
 }
 
 /** @throws OfflineError, after removing whatever was written */
-export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
-  const { snapshotPath, skipHashCheck } = options;
+export async function restoreSnapshot(given: RestoreOptions): Promise<Restored> {
+  const { snapshotPath, skipHashCheck, follow = false } = given;
+  if (follow && (given.bumpRevision || statOrNull(snapshotPath)?.isDirectory()))
+    throw new OfflineError('bad-flags', '--follow needs a snapshot file, and no --bump-revision');
+  const options = follow ? { ...given, bumpRevision: 0 } : given;
   checkBump(options);
   if (statOrNull(snapshotPath)?.isDirectory() && hasStore(`${snapshotPath}/${STORE_FOLDER}`))
     return restoreStore(options);
   refusePartOfFolder(snapshotPath);
   const digest = digestOf(snapshotPath);
-  const cluster = await planCluster(options, [digest.toString('hex'), `${options.bumpRevision}`]);
+  // A member that was restored without `follow` gets another cluster id, so the others refuse it.
+  const start = follow ? 'follow' : `${options.bumpRevision}`;
+  const cluster = await planCluster(options, [digest.toString('hex'), start]);
   if (!skipHashCheck) checkTrailer(snapshotPath, digest);
   return withEtcdDatabase(snapshotPath, async (database) => {
     const info = await makeFolder(options, cluster, {
       sizeBytes: statSync(snapshotPath).size,
       fill(builder): SnapshotInfo {
         const revision = database.copyTo(builder);
+        if (follow) builder.putMeta(MOVE_TABLE, ...followingRow());
         return {
           // The store already holds the members, so the bootstrap entries count as applied.
           appliedIndex: cluster.members.length,

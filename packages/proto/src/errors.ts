@@ -300,6 +300,12 @@ const facts = {
     'INVALID_ARGUMENT',
     'the text to search for is longer than 250 characters, or the separator longer than 16 bytes',
   ),
+  MOVE_OUT_OF_STEP: fact(
+    'MoveOutOfStep',
+    'FAILED_PRECONDITION',
+    'the step does not fit the state of the move',
+  ),
+  MOVE_DIVERGED: fact('MoveDiverged', 'FAILED_PRECONDITION', "the copy's keys differ from those of etcd"),
   TIME_UNKNOWN: fact(
     'TimeUnknown',
     'OUT_OF_RANGE',

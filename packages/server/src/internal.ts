@@ -82,3 +82,4 @@ interface Age {
 export function loadAge(): Promise<Age> {
   return import('./backup/node/age.ts');
 }
+export { followingRow, MOVE_TABLE } from './apply/move.ts';

@@ -18,8 +18,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Cluster, findProgram, freePorts, type ServerKind } from '@quorate/testing';
-import { describe, expect, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '@quorate/client';
+import { Cluster, findEtcd, findProgram, freePorts, type ServerKind } from '@quorate/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { endpointsOf, LiveMove } from '../../support/live-move.ts';
 import { eventually, Program } from '../support/program.ts';
 
 const KIND = (process.env.QUORATE_CLIENTS_AGAINST ?? 'quorate') as ServerKind;
@@ -85,56 +88,79 @@ function configuration(node: Node, endpoints: readonly string[]): string {
   });
 }
 
+interface Databases {
+  /** The primary, and its replica. Both have the table `orders` with one row. */
+  readonly first: Node;
+  readonly second: Node;
+  readonly nodes: readonly Node[];
+  readonly running: ReadonlyMap<string, Program>;
+  sql(node: Node, statement: string): string;
+  isPrimary(node: Node): boolean;
+}
+
+async function withDatabases(endpoints: readonly string[], work: (databases: Databases) => Promise<void>) {
+  const owner = userOfPostgres();
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-patroni-'));
+  const own = (path: string) => owner !== null && chownSync(path, owner.uid, owner.gid);
+  own(folder);
+  const ports = await freePorts(4);
+  const running = new Map<string, Program>();
+  const nodes = ['north', 'south'].map((name, index): Node => {
+    const node = {
+      name,
+      databasePort: ports[2 * index] as number,
+      restPort: ports[2 * index + 1] as number,
+      folder: join(folder, name),
+    };
+    mkdirSync(node.folder, { mode: 0o700 });
+    own(node.folder);
+    const file = join(folder, `${name}.yml`);
+    writeFileSync(file, configuration(node, endpoints));
+    running.set(name, new Program(patroni as string, [file], { cwd: node.folder, ...owner }));
+    return node;
+  });
+  const sql = (node: Node, statement: string): string =>
+    execFileSync(
+      join(binaries as string, 'psql'),
+      ['-h', '127.0.0.1', '-p', `${node.databasePort}`, '-U', 'postgres', '-Atqc', statement],
+      { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: 20_000 },
+    ).trim();
+  const isPrimary = (node: Node): boolean => {
+    try {
+      return sql(node, 'select pg_is_in_recovery()') === 'f';
+    } catch {
+      return false;
+    }
+  };
+  const primary = () =>
+    eventually(() => {
+      const found = nodes.filter(isPrimary);
+      expect(found).toHaveLength(1);
+      return found[0] as Node;
+    });
+  try {
+    const first = await primary();
+    const second = nodes.find((node) => node !== first) as Node;
+    sql(first, 'create table orders (id int)');
+    sql(first, 'insert into orders values (1)');
+    await eventually(() => expect(sql(second, 'select count(*) from orders')).toBe('1'));
+    await work({ first, second, nodes, running, sql, isPrimary });
+  } catch (error) {
+    for (const [name, program] of running) console.error(name, program.stderr.slice(-4000));
+    throw error;
+  } finally {
+    await Promise.all([...running.values()].map((program) => program.stop()));
+    for (const node of nodes) endDatabase(node);
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
 describe.skipIf(patroni === null || binaries === null)(`Patroni on ${KIND}`, () => {
   it('keeps its primary when a member dies, and elects another when the primary does', async () => {
-    const owner = userOfPostgres();
-    const folder = mkdtempSync(join(tmpdir(), 'quorate-patroni-'));
-    const own = (path: string) => owner !== null && chownSync(path, owner.uid, owner.gid);
-    own(folder);
-    const ports = await freePorts(4);
     const cluster = await Cluster.start({ kind: KIND, size: 3, readyTimeoutMs: 240_000 });
-    const running = new Map<string, Program>();
-    const nodes = ['north', 'south'].map((name, index): Node => {
-      const node = {
-        name,
-        databasePort: ports[2 * index] as number,
-        restPort: ports[2 * index + 1] as number,
-        folder: join(folder, name),
-      };
-      mkdirSync(node.folder, { mode: 0o700 });
-      own(node.folder);
-      const file = join(folder, `${name}.yml`);
-      const endpoints = cluster.members.map(({ endpoint }) => endpoint);
-      writeFileSync(file, configuration(node, endpoints));
-      running.set(name, new Program(patroni as string, [file], { cwd: node.folder, ...owner }));
-      return node;
-    });
-    const sql = (node: Node, statement: string): string =>
-      execFileSync(
-        join(binaries as string, 'psql'),
-        ['-h', '127.0.0.1', '-p', `${node.databasePort}`, '-U', 'postgres', '-Atqc', statement],
-        { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: 20_000 },
-      ).trim();
-    const isPrimary = (node: Node): boolean => {
-      try {
-        return sql(node, 'select pg_is_in_recovery()') === 'f';
-      } catch {
-        return false;
-      }
-    };
-    const primary = () =>
-      eventually(() => {
-        const found = nodes.filter(isPrimary);
-        expect(found).toHaveLength(1);
-        return found[0] as Node;
-      });
-    try {
-      const first = await primary();
-      const second = nodes.find((node) => node !== first) as Node;
-      sql(first, 'create table orders (id int)');
-      sql(first, 'insert into orders values (1)');
-      await eventually(() => expect(sql(second, 'select count(*) from orders')).toBe('1'));
-
+    onTestFinished(() => cluster.stop());
+    const endpoints = cluster.members.map(({ endpoint }) => endpoint);
+    await withDatabases(endpoints, async ({ first, second, nodes, running, sql, isPrimary }) => {
       const leader = await cluster.waitForLeader();
       await leader.end('SIGKILL');
       await cluster.waitForLeader(undefined, leader);
@@ -149,14 +175,38 @@ describe.skipIf(patroni === null || binaries === null)(`Patroni on ${KIND}`, () 
       endDatabase(first);
       await eventually(() => expect(isPrimary(second)).toBe(true));
       expect(sql(second, 'insert into orders values (3) returning (select count(*) from orders)')).toBe('2');
-    } catch (error) {
-      for (const [name, program] of running) console.error(name, program.stderr.slice(-4000));
-      throw error;
-    } finally {
-      await Promise.all([...running.values()].map((program) => program.stop()));
-      for (const node of nodes) endDatabase(node);
-      await cluster.stop();
-      rmSync(folder, { recursive: true, force: true });
-    }
+    });
   });
+
+  it.skipIf(findEtcd() === null)(
+    'keeps its primary and its lease through a live move from etcd',
+    async () => {
+      await using move = await LiveMove.start(3);
+      await withDatabases(move.endpoints, async ({ first, second, nodes, sql, isPrimary }) => {
+        const leaderKey = async (side: Cluster) => {
+          await using client = connect({ endpoints: endpointsOf(side), callTimeoutMs: 30_000 });
+          const { text, lease, createRevision } = (await client.kv.get('/service/orders/leader'))!;
+          return { text, lease, createRevision };
+        };
+        const before = await leaderKey(move.etcd);
+        let rows = 1;
+        /** An insert fails if the primary is demoted, however briefly. */
+        const writeUntil = async (work: Promise<unknown>) => {
+          const done = work.then(() => true);
+          do sql(first, `insert into orders values (${++rows})`);
+          while (!(await Promise.race([done, sleep(500, false)])));
+        };
+        const started = sql(first, 'select pg_postmaster_start_time()');
+        await writeUntil(move.restore().then(() => move.follow()));
+        await writeUntil(move.finish().then(console.info));
+        // Longer than the primary's lease.
+        await writeUntil(sleep(25_000));
+        expect(await leaderKey(move.quorate)).toEqual(before);
+        expect(nodes.filter(isPrimary)).toEqual([first]);
+        expect(sql(first, 'select pg_postmaster_start_time()')).toBe(started);
+        await eventually(() => expect(sql(second, 'select count(*) from orders')).toBe(`${rows}`));
+      });
+    },
+    900_000,
+  );
 });

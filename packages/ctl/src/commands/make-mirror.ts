@@ -1,14 +1,12 @@
 /** make-mirror: copies keys to another cluster, and goes on copying what changes until it is ended. */
-import { type ConnectOptions, mirror } from '@quorate/client/core';
-import type { CommandLine, Run } from '../command.ts';
-import type { Io } from '../context.ts';
-import { readCredentials } from '../credentials.ts';
+import { mirror } from '@quorate/client/core';
+import type { Run } from '../command.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { interruption } from '../interrupt.ts';
+import { otherClusterOptions } from '../other-cluster.ts';
 import { countOf } from '../output/display.ts';
 import { Progress } from '../output/terminal.ts';
 import { encodeRaw } from '../raw-text.ts';
-import { readTlsFiles, withCertFile } from '../tls-files.ts';
 
 /** How often the number of copied keys is printed, as in etcdctl. */
 const REPORT_MS = 30_000;
@@ -22,7 +20,7 @@ export const makeMirror: Run = async (context, line) => {
   const destinationPrefix = flags.string('dest-prefix');
   if (cut && destinationPrefix !== '')
     throw badArgs('`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one');
-  const options = await destinationOptions(context.io, endpoint, line);
+  const options = await otherClusterOptions(context.io, endpoint, flags, 'dest', 'Destination Password: ');
   const destination = await context.connect(options, { login: true });
   const source = await context.client();
   const interrupt = interruption(context);
@@ -61,23 +59,3 @@ export const makeMirror: Run = async (context, line) => {
   // Unlike etcdctl, also print the final total.
   print();
 };
-
-async function destinationOptions(io: Io, endpoint: string, { flags }: CommandLine): Promise<ConnectOptions> {
-  const { cert, key, ca } = readTlsFiles({
-    cert: flags.string('dest-cert'),
-    key: flags.string('dest-key'),
-    cacert: flags.string('dest-cacert'),
-  });
-  const secure = cert !== undefined || ca !== undefined || !flags.bool('dest-insecure-transport');
-  const auth = await readCredentials(
-    io,
-    flags.string('dest-user'),
-    flags.string('dest-password'),
-    'Destination Password: ',
-  );
-  return withCertFile(io, {
-    endpoints: endpoint,
-    ...(secure && { tls: { ...(cert && { cert }), ...(key && { key }), ...(ca && { ca }) } }),
-    ...(auth && { auth }),
-  });
-}

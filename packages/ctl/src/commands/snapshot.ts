@@ -159,6 +159,7 @@ export const restore: Run = async (context, line) => {
       ...clusterPlan(api, line),
       snapshotPath,
       skipHashCheck: line.flags.bool('skip-hash-check'),
+      follow: line.flags.bool('follow'),
       ...bump,
     }),
   );

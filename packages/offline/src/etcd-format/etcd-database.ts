@@ -8,7 +8,7 @@ import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { BoltError, BoltFile, type BoltFileHandle, openFile } from '@quorate/bbolt';
 import { GAPS_TABLE, type StoreBuilder } from '@quorate/mvcc';
-import { DecodeError, Role, User, WireError } from '@quorate/proto';
+import { DecodeError, type MoveRow, Role, User, WireError } from '@quorate/proto';
 import {
   ALARMS_TABLE,
   alarmFromRow,
@@ -120,12 +120,7 @@ export class EtcdDatabase {
       // An open gap is left out, since etcd may have used its revisions meanwhile.
       if (value.length > 0) builder.putMeta(GAPS_TABLE, key, value);
     }
-    this.#checkNames(Bucket.authRoles, 'role');
-    this.#checkNames(Bucket.authUsers, 'user');
-    // A user or role that cannot be decoded would keep the new member from starting.
-    for (const { value } of this.file.bucket(Bucket.authUsers)?.entries() ?? []) User.decode(value);
-    for (const { value } of this.file.bucket(Bucket.authRoles)?.entries() ?? []) Role.decode(value);
-    for (const name of VERBATIM_TABLES) table(name, name, (row) => row);
+    for (const row of this.authRows()) builder.putMeta(row.table, row.key, row.value);
     let newest = 1;
     this.file.bucket(Bucket.key)!.scan((row) => {
       const { main, record } = recordOfRow(row);
@@ -135,6 +130,22 @@ export class EtcdDatabase {
     const revision = Math.max(newest, this.compactRevision);
     copyLimits(this.file, builder, revision);
     return revision;
+  }
+
+  /** Users, roles and their settings, which our tables hold as etcd does. @throws OfflineError */
+  authRows(): MoveRow[] {
+    this.#checkNames(Bucket.authRoles, 'role');
+    this.#checkNames(Bucket.authUsers, 'user');
+    // A user or role that cannot be decoded would keep the new member from starting.
+    for (const { value } of this.file.bucket(Bucket.authUsers)?.entries() ?? []) User.decode(value);
+    for (const { value } of this.file.bucket(Bucket.authRoles)?.entries() ?? []) Role.decode(value);
+    return VERBATIM_TABLES.flatMap((table) =>
+      Array.from(this.file.bucket(table)?.entries() ?? [], ({ key, value }) => ({
+        table,
+        key: Uint8Array.from(key),
+        value: Uint8Array.from(value),
+      })),
+    );
   }
 
   /** Older versions of etcd take any bytes as a name. Here it is text, so such a row could not be deleted. */
@@ -189,6 +200,11 @@ export async function withEtcdDatabase<T>(
   } finally {
     database.close();
   }
+}
+
+/** The users and roles in a snapshot file, with their password hashes. @throws OfflineError */
+export function readAuthRows(path: string): Promise<MoveRow[]> {
+  return withEtcdDatabase(path, (database) => database.authRows());
 }
 
 function toOfflineError(path: string, error: unknown): unknown {

@@ -79,6 +79,7 @@ export function accessOfOperation(operation: Operation): Access | null {
     case 'login':
       return ANY_USER;
     case 'auth':
+    case 'move':
     case 'quota-set':
     case 'quota-delete':
     case 'user-limits':

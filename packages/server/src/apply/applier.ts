@@ -36,6 +36,7 @@ import { accessOfOperation } from './access.ts';
 import type { Alarms } from './alarms.ts';
 import { AnswerLimit } from './answer-limit.ts';
 import { type Answer, applyDeleteRange, applyPut } from './kv.ts';
+import { Move } from './move.ts';
 import type { DeleteRangeOperation, Operation, TxnOperation } from './operations.ts';
 import { applyProcedure } from './procedure.ts';
 import { costBytes } from './quota.ts';
@@ -70,6 +71,7 @@ const DONE: Outcome = { kind: 'done' };
 export class Applier {
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
+  readonly move: Move;
   readonly #state: ReplicatedState;
   readonly #failpoint: Failpoint;
   /** The work of a suspended transaction. */
@@ -80,6 +82,7 @@ export class Applier {
     this.#failpoint = failpoint;
     this.quotas = new Quotas(state.store);
     this.userLimits = new UserLimits(state.store, state.auth);
+    this.move = new Move(state.store, state.leases, state.auth);
   }
 
   /**
@@ -123,6 +126,7 @@ export class Applier {
       this.#state.stateHash?.fold(index, term, refusal?.code ?? null, batch),
     );
     this.#failpoint('afterStoreCommit');
+    if (refusal === null && operation.kind === 'move') this.move.reload();
     if (refusal === null && operation.kind === 'auth') auth.announceChange(false);
     if (refusal === null && operation.kind === 'login')
       auth.announceLogin(index, caller!, operation.secretDigest);
@@ -193,6 +197,7 @@ export class Applier {
     const { store, leases, auth, alarms, members } = this.#state;
     if (auth.isEnabled) this.#authorize(accessOfOperation(operation), caller);
     this.#checkAlarms(operation);
+    if (this.move.isFollowing) this.move.admit(operation);
     switch (operation.kind) {
       case 'put':
         if (operation.lease !== 0n && !leases.exists(operation.lease))
@@ -211,6 +216,8 @@ export class Applier {
         );
       case 'procedure':
         return applyProcedure(transaction, leases, operation.request);
+      case 'move':
+        return thenDone(this.move.apply(transaction, operation.step, index));
       case 'compact':
         if (operation.revision <= store.compactRevision || store.gaps.has(operation.revision))
           throw new DomainError('COMPACTED');

@@ -21,7 +21,7 @@
  * Decoded bytes are views into the entry, so copy them to keep them. Read next: `./applier.ts`.
  */
 
-import { RunRequest } from '@quorate/proto';
+import { MoveStep, RunRequest } from '@quorate/proto';
 import type { Caller } from '../auth/access.ts';
 import { AUTH_CHANGES, type AuthChange, decodeAuthChange, encodeAuthChange } from '../auth/changes.ts';
 import type { RequestId } from '../membership/change.ts';
@@ -79,6 +79,7 @@ const KIND = {
   'quota-count': 28,
   'user-limits': 29,
   procedure: 30,
+  move: 34,
 } as const satisfies Record<Operation['kind'], number>;
 
 /** It stands with `maxAnswerBytes` before the kind of a delete or a txn that has that limit. */
@@ -187,6 +188,9 @@ function writeOperation(out: Writer, operation: Operation): void {
       return;
     case 'txn':
       writeTxn(out, operation);
+      return;
+    case 'move':
+      out.bytes(MoveStep.encode(operation.step));
       return;
     case 'procedure':
       out.bytes(RunRequest.encode(operation.request));
@@ -311,6 +315,8 @@ function readOperation(input: Reader, kind = input.byte()): Operation {
     }
     case KIND.txn:
       return readTxn(input, 0);
+    case KIND.move:
+      return { kind: 'move', step: readMoveStep(input) };
     case KIND.procedure:
       return { kind: 'procedure', request: readProcedure(input) };
     case KIND.compact: {
@@ -404,6 +410,14 @@ function readOperation(input: Reader, kind = input.byte()): Operation {
       return { kind: 'login', secretDigest: input.bytes() };
     default:
       throw new EntryError(`operation kind ${kind} is not known`);
+  }
+}
+
+function readMoveStep(input: Reader): MoveStep {
+  try {
+    return MoveStep.decode(input.bytes());
+  } catch (error) {
+    throw new EntryError('the step of a move cannot be decoded', { cause: error });
   }
 }
 

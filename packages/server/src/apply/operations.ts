@@ -5,7 +5,7 @@
  * Revisions and limits are clamped to safe integers when decoded; leases and ids stay `bigint`.
  */
 
-import type { RunRequest } from '@quorate/proto';
+import type { MoveStep, RunRequest } from '@quorate/proto';
 import type { AuthChange } from '../auth/changes.ts';
 import type {
   LeaseCheckpointOperation,
@@ -89,6 +89,12 @@ export interface ProcedureOperation {
   readonly request: RunRequest;
 }
 
+/** See `move.ts`. */
+export interface MoveOperation {
+  readonly kind: 'move';
+  readonly step: MoveStep;
+}
+
 export interface CompactOperation {
   readonly kind: 'compact';
   readonly revision: number;
@@ -158,6 +164,7 @@ export type Operation =
   | DeleteRangeOperation
   | TxnOperation
   | ProcedureOperation
+  | MoveOperation
   | CompactOperation
   | RevisionJumpOperation
   | LeaseGrantOperation

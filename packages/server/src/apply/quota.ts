@@ -40,6 +40,12 @@ export function costBytes(operation: Operation | TxnStep): number {
     case 'procedure':
       // Claims and acks are free, so that consumers can empty a queue that is at its quota.
       return operation.request.add === undefined ? 0 : PUT_BYTES + operation.request.key.length;
+    case 'move':
+      // The other steps are free, so that a full cluster can be compacted, and a cutover given up.
+      return operation.step.events.reduce(
+        (sum, { kv }) => sum + (kv?.version ? PUT_BYTES + kv.key.length + kv.value.length : 0),
+        operation.step.part?.data.length ?? 0,
+      );
     case 'lease-grant':
       return LEASE_BYTES;
     case 'txn':

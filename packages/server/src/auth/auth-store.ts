@@ -6,7 +6,13 @@
  */
 import { createHash } from 'node:crypto';
 import { LinkedList, type Store, type WriteTransaction } from '@quorate/mvcc';
-import { type Permission, Permission_Type, Role as RoleRow, User as UserRow } from '@quorate/proto';
+import {
+  type Codec,
+  type Permission,
+  Permission_Type,
+  Role as RoleRow,
+  User as UserRow,
+} from '@quorate/proto';
 import { type Caller, ROOT } from './access.ts';
 import { KeyRanges } from './key-ranges.ts';
 
@@ -50,6 +56,15 @@ export interface LoginObserver {
 const SETTINGS = 'auth';
 const USERS = 'authUsers';
 const ROLES = 'authRoles';
+/** Each table, with the codec of its rows if they are messages. */
+export const AUTH_TABLES: ReadonlyMap<string, Pick<Codec<unknown>, 'decode'> | null> = new Map<
+  string,
+  Pick<Codec<unknown>, 'decode'> | null
+>([
+  [SETTINGS, null],
+  [USERS, UserRow],
+  [ROLES, RoleRow],
+]);
 const ENABLED_KEY = Buffer.from('authEnabled');
 const REVISION_KEY = Buffer.from('authRevision');
 

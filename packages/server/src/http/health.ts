@@ -102,6 +102,10 @@ export class Health {
 
   /** A stalled thread fails no liveness probe: it may recover, and otherwise the member ends by itself. */
   #readLinearizable(done: (reason: string | null) => void): void {
+    if (this.#member.move.isFollowing) {
+      done('the cluster follows an etcd, and serves no clients yet');
+      return;
+    }
     if (this.#hasStalledThread()) {
       done('a connection thread does not respond');
       return;

@@ -30,7 +30,7 @@ export interface LeaseView {
 /** The deterministic part of the lessor, which is all that the applier may use. */
 export type LeaseState = Pick<
   Lessor,
-  'exists' | 'list' | `apply${'Grant' | 'Revoke' | 'Expire' | 'Checkpoint'}`
+  'exists' | 'list' | `apply${'Grant' | 'Revoke' | 'Drop' | 'Expire' | 'Checkpoint'}`
 >;
 
 /** In place of a TTL: there is no answer yet, so the renewal has to be tried again. */
@@ -190,7 +190,17 @@ export class Lessor {
     const { id } = lease;
     // First, because the work may be given up at a yield.
     yield* transaction.deleteLeasedInSteps(id);
-    transaction.removeMeta(LEASES_TABLE, leaseKey(id));
+    this.#remove(transaction, lease);
+  }
+
+  /** Forgets a lease, if it exists, and leaves its keys. For a cluster that is told of their deletion. */
+  applyDrop(transaction: WriteTransaction, id: bigint): void {
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) this.#remove(transaction, lease);
+  }
+
+  #remove(transaction: WriteTransaction, lease: Lease): void {
+    transaction.removeMeta(LEASES_TABLE, leaseKey(lease.id));
     this.#expiry.forget(lease);
     this.#excused.delete(lease.slot);
     this.#leases.delete(lease);

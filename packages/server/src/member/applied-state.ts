@@ -6,6 +6,7 @@
 import type { EventBatch, Store } from '@quorate/mvcc';
 import type { SnapshotMeta } from '@quorate/raft';
 import type { Alarm } from '../apply/alarms.ts';
+import type { Move } from '../apply/move.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Quotas } from '../limits/quotas.ts';
@@ -23,6 +24,7 @@ export class AppliedState {
   readonly auth: AuthStore;
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
+  readonly move: Move;
 
   protected readonly confs: ConfHistory;
   protected readonly events = {
@@ -45,6 +47,7 @@ export class AppliedState {
     this.auth = state.auth;
     this.quotas = resources.applier.quotas;
     this.userLimits = resources.applier.userLimits;
+    this.move = resources.applier.move;
     this.#state = state;
     this.confs = new ConfHistory(store.appliedIndex, members.conf);
     this.updateMembership();
@@ -143,6 +146,7 @@ export class AppliedState {
     this.auth.reload();
     this.quotas.reload();
     this.userLimits.reload();
+    this.move.reload();
     stateHash.reload(this.store);
     this.confs.restart(index, members.conf ?? conf);
     this.updateMembership();

@@ -26,6 +26,8 @@ export interface AutoCompaction {
   stop(): void;
 }
 
+/** The second is the answer of a cluster that follows an etcd, and compacts when that one does. */
+const EXPECTED: ReadonlySet<string> = new Set(['SERVER_STOPPED', 'MEMBER_JOINING']);
 const HOUR_MS = 3_600_000;
 const SAMPLES_PER_PERIOD = 10;
 const REVISION_INTERVAL_MS = 5 * 60_000;
@@ -98,7 +100,7 @@ function compact(member: CompactionMember, revision: number, done: (compacted: b
   member.proposeInternal(operation, Number.POSITIVE_INFINITY, (error) => {
     const already = error !== null && 'code' in error && error.code === 'COMPACTED';
     if (error === null) log.log('info', 'compacted automatically', { revision });
-    else if (!already && !(error instanceof DomainError && error.code === 'SERVER_STOPPED')) {
+    else if (!already && !(error instanceof DomainError && EXPECTED.has(error.code))) {
       log.log('warn', 'automatic compaction failed; it is tried again', { revision, error });
     }
     done(error === null || already);

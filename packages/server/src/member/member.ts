@@ -155,6 +155,7 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
       },
       { appliedIndex: store.appliedIndex, slowMs: config.slowApplyMs ?? DEFAULT_SLOW_APPLY_MS },
     );
+    this.move.opened.add(() => this.#updateLessor());
     this.#formation = new Formation(this, resources.logMarkers, resources.initialPeers);
     this.#driver = new Driver({
       node,
@@ -405,13 +406,18 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
       this.events.leader.emit(leader);
     }
     if (this.isLeader !== (previous.role === 'leader')) {
-      if (this.isLeader) this.lessor.promote(this, this.limits.electionTimeoutMs);
-      else this.lessor.demote();
+      this.#updateLessor();
       this.#upkeep.onRoleChange();
     }
     this.#upkeep.maybeJump();
     this.#maybeServe();
     this.#publisher.maybePublish();
+  }
+
+  /** While the cluster follows an etcd, that one decides when a lease ends. */
+  #updateLessor(): void {
+    if (this.isLeader && !this.move.isFollowing) this.lessor.promote(this, this.limits.electionTimeoutMs);
+    else this.lessor.demote();
   }
 
   #onRevisionJump(): void {

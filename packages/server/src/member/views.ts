@@ -4,6 +4,7 @@
 
 import type { EventBatch } from '@quorate/mvcc';
 import type { Entry } from '@quorate/raft';
+import type { Move } from '../apply/move.ts';
 import type { Operation } from '../apply/operations.ts';
 import type { Caller } from '../auth/access.ts';
 import type { ClusterAdmin } from '../cluster/admin.ts';
@@ -29,6 +30,7 @@ export interface ServedMember
   readonly memory: Accounts;
   readonly lessor: Lessor;
   readonly userLimits: UserLimits;
+  readonly move: Pick<Move, 'isFollowing' | 'state'>;
   readonly throttle: Throttle;
   /** Membership changes, leadership transfer and downgrades. */
   readonly cluster: ClusterAdmin;

@@ -18,6 +18,7 @@ interface FeatureFacts {
 const FEATURES = {
   'answer-limits': { level: 1 },
   procedures: { level: 1, operations: ['procedure'] },
+  move: { level: 1, operations: ['move'] },
   stamps: { level: 1 },
   'member-keys': { level: 1, operations: ['member-key'] },
   limits: { level: 1, operations: ['quota-set', 'quota-delete', 'quota-count', 'user-limits'] },

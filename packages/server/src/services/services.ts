@@ -29,6 +29,7 @@ import { LockQueue } from './lock/lock-queue.ts';
 import { maintenanceHandlers } from './maintenance/maintenance.ts';
 import { createSnapshotService } from './maintenance/snapshot.ts';
 import type { SnapshotFiles } from './maintenance/snapshot-files.ts';
+import { moveHandlers } from './move.ts';
 import { recipeHandlers } from './recipes/recipes.ts';
 import { reflectionHandlers } from './reflection/reflection.ts';
 import { stateGuard } from './state-guard.ts';
@@ -107,6 +108,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
         };
       }),
       ...limitHandlers(member, header),
+      ...moveHandlers(member, header),
       ...lockHandlers(queue, header),
       ...recipeHandlers(member, header),
       ...election.handlers,

@@ -7,9 +7,12 @@
  * A joining member serves only Status: its store may not even know yet that authentication is on. A stale one
  * serves no watches, which would begin in the past. The KV service refuses its serializable reads. A stranded
  * one refuses all that needs the cluster.
+ *
+ * A cluster that follows an etcd refuses all that a client could ask of etcd instead. The member list is
+ * among that, because some clients replace their endpoints with it.
  */
 
-import { type ErrorCode, MemberListRequest, services } from '@quorate/proto';
+import { type ErrorCode, MemberListRequest, MoveLogin, services } from '@quorate/proto';
 import type { ServedMember } from '../member/views.ts';
 import { decodeRangeRequest } from './kv/requests.ts';
 import { failStream, IGNORE } from './streams.ts';
@@ -22,12 +25,14 @@ const RANGE = services['etcdserverpb.KV'].Range.path;
 const MEMBER_LIST = services['etcdserverpb.Cluster'].MemberList.path;
 /** What an operator asks of this very member. A login is not among them, since it needs a quorum. */
 const LOCAL_PATH = /^\/grpc\.|\/(Snapshot|Hash|HashKV|Defragment)$/;
+const AUTHENTICATE = services['etcdserverpb.Auth'].Authenticate.path;
+const FOLLOWING_PATH = /^\/grpc\.|Maintenance\/|Quorate\/Move$/;
 
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
 export function stateGuard(
   member: Pick<
     ServedMember,
-    'isLearner' | 'isJoining' | 'isStale' | 'isStranded' | 'ended' | 'memberId' | 'isRemoved'
+    'isLearner' | 'isJoining' | 'isStale' | 'isStranded' | 'ended' | 'memberId' | 'isRemoved' | 'move'
   >,
   [path, handler]: Route,
 ): Route {
@@ -35,6 +40,8 @@ export function stateGuard(
   const refusalOf = (request: Uint8Array | null): ErrorCode | null => {
     // A stopped member reports SERVER_STOPPED instead.
     if (member.ended) return null;
+    // Only after this error does Go's client repeat writes as well as streams.
+    if (member.move.isFollowing && !isForMove(path, request)) return 'MEMBER_JOINING';
     if (member.isStale && path === WATCH) return 'MEMBER_JOINING';
     if (member.isStranded && !isLocal(path, request)) return 'MEMBER_JOINING';
     if (!member.isLearner) return null;
@@ -59,6 +66,15 @@ export function stateGuard(
     return IGNORE;
   };
   return [path, { kind: 'stream', open }];
+}
+
+function isForMove(path: string, request: Uint8Array | null): boolean {
+  if (path !== AUTHENTICATE || request === null) return FOLLOWING_PATH.test(path);
+  try {
+    return MoveLogin.decode(request).forMove;
+  } catch {
+    return false;
+  }
 }
 
 function isLocal(path: string, request: Uint8Array | null): boolean {

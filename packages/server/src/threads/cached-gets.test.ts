@@ -48,6 +48,7 @@ function create() {
     isJoining: false,
     isStale: false,
     isAlone: false,
+    move: { isFollowing: false },
     auth: {
       isEnabled: false,
       observers: { add: ({ onChange }: { onChange(): void }) => (announce.auth = onChange) },

@@ -74,7 +74,12 @@ export class ReadPermits {
   get #servesEveryone(): boolean {
     const member = this.#member;
     return (
-      !member.ended && !member.isJoining && !member.isStale && !member.auth.isEnabled && member.leader !== 0n
+      !member.ended &&
+      !member.isJoining &&
+      !member.move.isFollowing &&
+      !member.isStale &&
+      !member.auth.isEnabled &&
+      member.leader !== 0n
     );
   }
 

@@ -107,7 +107,7 @@ export class V2Api {
       throw new HttpError(403, 'a POST from another origin needs that origin in --cors');
     const { isJoining, isStale, isStranded } = this.#member;
     const refusesKeys = ['GET', 'HEAD'].includes(exchange.method) ? isStale : isStranded;
-    if (isJoining || (pattern === KEYS && refusesKeys))
+    if (isJoining || this.#member.move.isFollowing || (pattern === KEYS && refusesKeys))
       throw new HttpError(503, 'the member is still joining the cluster');
     exchange.response.setHeader('X-Etcd-Cluster-Id', this.#clusterId);
     try {

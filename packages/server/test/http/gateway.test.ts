@@ -42,6 +42,7 @@ test('every method of the protocol has its route', () => {
     .map(({ path }) => path);
   expect(withoutRoute.filter((path) => !path.startsWith('/grpc.'))).toEqual([
     '/etcdserverpb.KV/RangeStream',
+    '/quoratepb.Quorate/Move',
     '/quoratepb.Recipes/Run',
   ]);
   const paths = GATEWAY_ROUTES.map(({ path }) => path);

@@ -23,6 +23,7 @@ export interface AppliedState {
   readonly backend: MemoryBackend;
   readonly alarms: Alarms;
   readonly quotas: Applier['quotas'];
+  readonly move: Applier['move'];
   /** Applies the next entry. */
   apply(operation: Operation, isAwaited?: boolean): Applied;
   hashKv(revision?: number): { hash: number; hashRevision: number; compactRevision: number };
@@ -56,6 +57,7 @@ export function appliedState(
     backend,
     alarms,
     quotas: applier.quotas,
+    move: applier.move,
     apply(operation, isAwaited = true) {
       for (let turn = 0; turn < 10_000; turn++) {
         try {

@@ -151,6 +151,7 @@ export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeo
       QuotaSet: fixed('write', ROOT_ONLY),
       QuotaDelete: fixed('write', ROOT_ONLY),
       QuotaList: derived('read', quorate.QuotaList, ({ prefix }) => readPrefix(prefix)),
+      Move: fixed('confirmed', ROOT_ONLY),
       LimitSet: fixed('write', ROOT_ONLY),
       LimitList: derived('read', quorate.LimitList, ({ user }) =>
         user === '' ? ROOT_ONLY : [{ kind: 'be-user', name: user }],

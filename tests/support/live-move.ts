@@ -1,0 +1,106 @@
+/** A real etcd, a cluster of ours that is made to follow it, and the commands that an operator runs. */
+import { join } from 'node:path';
+import { Cluster } from '@quorate/testing';
+import { expect } from 'vitest';
+import { eventually, Program } from '../clients/support/program.ts';
+
+const CTL = new URL('../../packages/ctl/bin/quoratectl.mjs', import.meta.url).pathname;
+/** For a busy machine. A later flag overrides one of these. */
+const PATIENCE = ['--command-timeout=30s', '--dial-timeout=30s', '--keepalive-timeout=30s'];
+const READY_MS = 240_000;
+
+export class LiveMove implements AsyncDisposable {
+  readonly etcd: Cluster;
+  /** Its members have their addresses from the start, and run after `restore`. */
+  readonly quorate: Cluster;
+  /** Root's name and password, once authentication is on. */
+  user: string | null = null;
+  readonly #programs: Program[] = [];
+
+  private constructor(etcd: Cluster, quorate: Cluster) {
+    this.etcd = etcd;
+    this.quorate = quorate;
+  }
+
+  static async start(size: number): Promise<LiveMove> {
+    const flags = ['--bcrypt-cost=4'];
+    const etcd = await Cluster.start({ kind: 'etcd', size, flags, readyTimeoutMs: READY_MS });
+    const quorate = await Cluster.start({ kind: 'quorate', size: 0, flags });
+    for (let number = 1; number <= size; number++) await quorate.prepare(`q${number}`);
+    return new LiveMove(etcd, quorate);
+  }
+
+  /** Of both sides, as clients are given them for the move. */
+  get endpoints(): string[] {
+    return [...endpointsOf(this.etcd), ...endpointsOf(this.quorate)];
+  }
+
+  /** Makes our members from a snapshot of etcd, and starts them. */
+  async restore(): Promise<void> {
+    const { etcd, quorate } = this;
+    const file = join(quorate.folder, 'etcd.db');
+    await succeeded(this.#ctl(['snapshot', 'save', file, `--endpoints=${endpointsOf(etcd)[0]}`]));
+    const initial = quorate.initialCluster(quorate.members);
+    for (const member of quorate.members) {
+      const place = [`--name=${member.name}`, `--data-dir=${member.dataDirectory}`];
+      const peers = [`--initial-cluster=${initial}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
+      await succeeded(this.#ctl(['snapshot', 'restore', file, '--follow', ...place, ...peers]));
+    }
+    for (const member of quorate.members) member.start({ initial, state: 'new' });
+  }
+
+  /** Resolves once it has reported its lag. */
+  async follow(...flags: string[]): Promise<Program> {
+    const program = this.migrate('follow', ...flags);
+    await eventually(() =>
+      expect(program.stdout, program.stderr).toMatch(/revisions behind: \d+, lag: \d+ ms/),
+    );
+    return program;
+  }
+
+  /** @param stop the shell command that is to stop etcd */
+  cutover(stop = killing(this.etcd)): Program {
+    return this.migrate('cutover', '--', 'sh', '-c', stop);
+  }
+
+  /** Repeats the cutover as an operator would, since an election on a busy machine undoes it. */
+  async finish(): Promise<string> {
+    for (let attempt = 1; ; attempt++) {
+      const cutover = this.cutover();
+      if ((await cutover.ended) === 0) return cutover.stdout;
+      expect(attempt, cutover.stderr).toBeLessThan(5);
+    }
+  }
+
+  migrate(command: string, ...rest: string[]): Program {
+    const sides = [`--endpoints=${endpointsOf(this.quorate)}`, `--from=${endpointsOf(this.etcd)}`];
+    const user = this.user === null ? [] : [`--from-user=${this.user}`];
+    return this.#ctl(['migrate', command, ...sides, ...user, ...rest]);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#programs.map((program) => program.stop()));
+    await Promise.all([this.etcd.stop(), this.quorate.stop()]);
+  }
+
+  #ctl(args: readonly string[]): Program {
+    const user = this.user === null ? [] : [`--user=${this.user}`];
+    const started = new Program(process.execPath, [CTL, ...PATIENCE, ...user, ...args]);
+    this.#programs.push(started);
+    return started;
+  }
+}
+
+export function endpointsOf({ members }: Cluster): string[] {
+  return members.map(({ directEndpoint }) => directEndpoint);
+}
+
+/** The shell command that kills the running members. */
+export function killing(cluster: Cluster): string {
+  const pids = cluster.running().map(({ pid }) => pid);
+  return pids.length === 0 ? 'true' : `kill -9 ${pids.join(' ')}`;
+}
+
+async function succeeded(program: Program): Promise<void> {
+  expect(await program.ended, program.stderr).toBe(0);
+}
