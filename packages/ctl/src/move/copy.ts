@@ -28,6 +28,7 @@ export interface CopyStatus extends Pick<MoveResponse, 'authEnabled' | 'authRevi
 export class Copy {
   readonly #context: Context;
   readonly #options: ConnectOptions;
+  readonly #calls = new Set<Promise<unknown>>();
   #client: Promise<Client>;
   #anonymous: Promise<Client> | undefined;
   /** The pieces of two large steps must not mix. */
@@ -60,16 +61,27 @@ export class Copy {
 
   /** Logs in when a call needs it. The SDK's own login is one that a following cluster turns away. */
   async call<T>(work: (client: Client) => Promise<T>): Promise<T> {
-    const client = await this.#client;
+    const used = this.#client;
     try {
-      return await work(client);
+      return await this.#track(used.then(work));
     } catch (error) {
       const { auth } = this.#options;
       const needsLogin = error instanceof ClientError && error.retry === 'authenticate';
       if (!needsLogin || auth === undefined || 'token' in auth) throw error;
-      this.#client = this.#connect(await this.#login(auth.username, auth.password));
-      return work(await this.#client);
+      const token = await this.#login(auth.username, auth.password);
+      if (this.#client === used) {
+        this.#client = this.#connect(token);
+        // Otherwise each token that expires would leave its connections behind.
+        if (used !== this.#anonymous)
+          void Promise.allSettled(this.#calls).then(async () => (await used).close());
+      }
+      return this.#track(this.#client.then(work));
     }
+  }
+
+  #track<T>(call: Promise<T>): Promise<T> {
+    this.#calls.add(call);
+    return call.finally(() => this.#calls.delete(call));
   }
 
   async #login(name: string, password: string): Promise<string | null> {
