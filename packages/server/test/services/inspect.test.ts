@@ -77,7 +77,7 @@ describe('time and author', () => {
     await expect(cluster.root(RevisionAt, { timeMs })).rejects.toThrow('as old as that time');
   });
 
-  test('a time leads to the revision that was current, as far back as the history goes', async () => {
+  test('err-TimeUnknown: a time leads to the revision that was current, as far back as the history goes', async () => {
     const { cluster, put } = await tenants();
     const at = async (timeMs) => (await cluster.as('ann', RevisionAt, { timeMs })).revision;
     const marks = [[Math.floor(cluster.env.wallMs()), 1n]];
@@ -114,7 +114,7 @@ test('usage adds up children, writers and the largest keys, and a compaction fre
   expect(rows((await cluster.root(Usage, {})).children)).toEqual(['bob/ 1 509 0', 'ann/ 11 105 0']);
 });
 
-test('a search is bounded, goes on where it ended, and takes its text literally', async () => {
+test('err-TextTooLong: a search is bounded, goes on where it ended, and takes its text literally', async () => {
   const { cluster, put } = await tenants();
   for (let n = 0; n < 20; n++) await put('ann', `ann/${n + 10}`, n === 19 ? 'ends ÄB.(' : 'x'.repeat(1e6));
   await put('ann', 'ann/äb.(', 'v');
