@@ -317,3 +317,18 @@ test('while the cluster has an older member, the client runs the procedures, and
   expect(await counter.add()).toBe(2);
   expect(unary.mock.calls.map(([{ name }]) => name)).toEqual(['Run']);
 });
+
+test('at its quota a queue delivers its ready items, and a due one once there is room', async () => {
+  const queue = new Queue(client.namespace('full/'), 'q');
+  await queue.push('due', { delayMs: HOUR_MS });
+  for (const value of 'ab') await queue.push(value);
+  await eventually(() => client.quotas.set('full/', { maxTotalBytes: 1 }));
+  using _ = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + HOUR_MS + 1);
+  for (const value of 'ab') {
+    const taken = (await queue.take(NOW))!;
+    expect([toText(taken.value), await queue.ack(taken.receipt)]).toEqual([value, true]);
+  }
+  await expect(queue.take(NOW)).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' });
+  await client.quotas.delete('full/');
+  expect(textsOf(await queue.takeMany(5, NOW))).toEqual(['due']);
+});

@@ -101,8 +101,13 @@ export class Take {
     const { client, keys, line, wait } = this;
     let state = await this.read();
     if (state.dueMs <= Date.now()) {
-      await moveDueItems(client, keys);
+      const refusal = await moveDueItems(client, keys).catch((error: unknown) => {
+        if (!hasCode(error, 'QUOTA_EXCEEDED')) throw error;
+        return error;
+      });
       state = await this.read();
+      // A full prefix refuses the move but not a claim, so that its ready items can still be worked off.
+      if (refusal !== undefined && state.unclaimed <= state.ahead) throw refusal;
     }
     const { ahead, isInLine, unclaimed, dueMs } = state;
     if (unclaimed > ahead) {
