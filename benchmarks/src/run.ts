@@ -121,6 +121,7 @@ function compareQueues(): Promise<string> {
   return measureQueues(queueRows, {
     seconds: Number(values.seconds ?? (values.quick ? 0.2 : 1.2)),
     warmupSec: Number(values.warmup ?? (values.quick ? 0.1 : 0.5)),
+    coldSec: values.quick ? 0 : 8,
     dataDirectory: values['data-dir'],
   });
 }

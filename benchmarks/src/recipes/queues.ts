@@ -13,6 +13,8 @@ import { startValkey, type ValkeyServer } from './valkey.ts';
 export interface QueueSettings {
   readonly seconds: number;
   readonly warmupSec: number;
+  /** How long the first row of each `code` runs beforehand. */
+  readonly coldSec: number;
   readonly dataDirectory: string;
 }
 
@@ -24,8 +26,8 @@ interface Bed extends QueueSettings {
 
 export interface QueueRow {
   readonly name: string;
-  /** It is the first to run its code, which V8 takes seconds to optimise. So it runs twice. */
-  readonly isCold?: boolean;
+  /** Names the code that it runs, which V8 takes seconds to optimise. Null if that does not decide its rate. */
+  readonly code: string | null;
   /** @param key a name for its queue or counter @returns null if a program that it needs is missing */
   measure(bed: Bed, key: string): Promise<string | null>;
 }
@@ -60,9 +62,14 @@ export async function measureQueues(rows: readonly QueueRow[], settings: QueueSe
   const valkey = await startValkey(folder);
   const bed = { ...settings, dataDirectory: folder, server, client, valkey };
   const lines = ['| case | figures |', '|---|---|'];
+  const warm = new Set<string | null>([null]);
   try {
-    for (const [at, { name, isCold, measure }] of rows.entries()) {
-      if (isCold) await measure(bed, `cold-${at}`);
+    for (const [at, { name, code, measure }] of rows.entries()) {
+      const warmAtMs = performance.now() + (warm.has(code) ? 0 : 1000 * settings.coldSec);
+      // A row ends early when it has drained its queue.
+      while (performance.now() < warmAtMs)
+        await measure({ ...bed, seconds: 0, warmupSec: (warmAtMs - performance.now()) / 1000 }, `cold-${at}`);
+      warm.add(code);
       const figures = await measure(bed, `row-${at}`);
       lines.push(`| ${name} | ${figures ?? 'left out, since its server is not installed'} |`);
       console.error(lines.at(-1));
@@ -94,7 +101,7 @@ function drainRow(way: keyof typeof WAYS | 'Valkey', count: number, limit: numbe
     for (const consumer of consumers) consumer.close();
     return `${whole(perSec)} items a second; server CPU ${whole(cpuUs)} us each`;
   }
-  return { name, isCold: way === 'SDK' && count === 10 && limit > 1, measure };
+  return { name, code: codeOf(`batches of ${limit}`, way), measure };
 }
 
 /** Writes the keys that pushes would, a hundred at a time, until `backlog` items are ready. */
@@ -113,14 +120,17 @@ async function fill(client: Client, name: string, backlog: number): Promise<void
 }
 
 function idleRow(way: keyof typeof WAYS, count: number): QueueRow {
-  async function measure({ server, client, seconds }: Bed, name: string): Promise<string> {
+  async function measure({ server, client, seconds, warmupSec }: Bed, name: string): Promise<string> {
     const queue = new Queue(client, name);
     const consumers = Array.from({ length: count }, () => WAYS[way](server.endpoint, name));
     const tookMs: number[] = [];
+    let acked = Promise.withResolvers<void>();
     const consume = async (consumer: Consumer): Promise<never> => {
       for (;;)
-        for (const pushedMs of await consumer.takeAndAck(1, 600))
+        for (const pushedMs of await consumer.takeAndAck(1, 600)) {
           tookMs.push(performance.now() - Number(pushedMs));
+          acked.resolve();
+        }
     };
     const ended = Promise.allSettled(consumers.map(consume));
     const allAreWaiting = async (): Promise<void> => {
@@ -139,15 +149,25 @@ function idleRow(way: keyof typeof WAYS, count: number): QueueRow {
       return (1000 * (processFigures([server.pid]).cpuSec - before.cpuSec)) / (performance.now() - beganMs);
     };
     await allAreWaiting();
+    // At five jobs a second, V8 would take many minutes to optimise their code.
+    for (const endMs = performance.now() + 1000 * warmupSec; performance.now() < endMs;) {
+      acked = Promise.withResolvers();
+      await queue.push(`${performance.now()}`);
+      await Promise.race([acked.promise, ended]);
+    }
+    await allAreWaiting();
+    tookMs.length = 0;
     // Waiters renew their places every 3.3 s, so the default measurement is about as long.
-    const share = await pushJobs(Math.ceil((2_800 * seconds) / JOB_INTERVAL_MS));
+    const share = await pushJobs(Math.ceil((2_800 * seconds) / JOB_INTERVAL_MS) || 1);
     await allAreWaiting();
     for (const consumer of consumers) consumer.close();
     await ended;
+    // The waiters' leases would otherwise expire during the next row.
+    await Promise.allSettled((await client.lease.list()).map((id) => client.lease.revoke(id)));
     const times = `${median(tookMs).toFixed(1)} ms, at most ${Math.max(...tookMs).toFixed(1)} ms`;
     return `server CPU ${(100 * share).toFixed(1)} % of a core; from push to ack ${times}`;
   }
-  return { name: `queue: 5 jobs a second, ${whole(count)} idle consumers, ${way}`, measure };
+  return { name: `queue: 5 jobs a second, ${whole(count)} idle consumers, ${way}`, code: codeOf('idle', way), measure };
 }
 
 function counterRow(way: keyof typeof WAYS | 'SDK on etcd', count: number): QueueRow {
@@ -171,7 +191,7 @@ function counterRow(way: keyof typeof WAYS | 'SDK on etcd', count: number): Queu
     const etcd = await startEtcd({ dataDirectory: join(bed.dataDirectory, 'etcd') });
     return run(sdk, etcd, name, bed).finally(() => etcd.stop());
   }
-  return { name: `counter: ${count} clients, ${way}`, isCold: way === 'SDK' && count === 64, measure };
+  return { name: `counter: ${count} clients, ${way}`, code: codeOf('counter', way), measure };
 }
 
 /**
@@ -202,6 +222,10 @@ async function repeat(steps: readonly (() => Promise<number>)[], pid: number, se
   };
   await round(settings.warmupSec);
   return round(settings.seconds);
+}
+
+function codeOf(work: string, way: string): string | null {
+  return way === 'SDK' || way === 'HTTP' ? `${work}, ${way}` : null;
 }
 
 function whole(number: number): string {
