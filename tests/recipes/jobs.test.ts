@@ -332,3 +332,30 @@ test('at its quota a queue delivers its ready items, and a due one once there is
   await client.quotas.delete('full/');
   expect(textsOf(await queue.takeMany(5, NOW))).toEqual(['due']);
 });
+
+test('a waiter renews its place on one stream, opens another if that ends, and closes it when it leaves', async () => {
+  const keys = client.namespace('waiter/');
+  const queue = new Queue(keys, 'q');
+  using intervals = vi.spyOn(globalThis, 'setInterval');
+  // The place must outlast any stall of the machine.
+  const grant = keys.lease.grant.bind(keys.lease);
+  using _ = vi.spyOn(keys.lease, 'grant').mockImplementation(() => grant(600));
+  using opened = vi.spyOn(keys.lease, 'keepAlive');
+  const taken = queue.take();
+  const [waiter] = await eventually(async () => {
+    const { kvs } = await keys.kv.range(prefix(`${ROOT}waiters/`));
+    expect(kvs).toHaveLength(1);
+    return kvs;
+  });
+  const [tick] = intervals.mock.calls.find(([, periodMs]) => periodMs === 10_000 / 3)!;
+  const streams = () =>
+    opened.mock.results.map(({ value }) => value).filter(({ id, ended }) => id === waiter!.lease && !ended);
+  for (const _ of upTo(2)) tick();
+  expect(streams()).toHaveLength(1);
+  streams()[0].stop();
+  tick();
+  expect(streams()).toHaveLength(1);
+  await queue.push('item');
+  await taken;
+  expect(streams()).toHaveLength(0);
+});

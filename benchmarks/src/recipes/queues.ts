@@ -26,7 +26,9 @@ interface Bed extends QueueSettings {
 
 export interface QueueRow {
   readonly name: string;
-  /** Names the code that it runs, which V8 takes seconds to optimise. Null if that does not decide its rate. */
+  /**
+   * Names the code that it runs, which V8 takes seconds to optimise. Null if that does not decide its rate.
+   */
   readonly code: string | null;
   /** @param key a name for its queue or counter @returns null if a program that it needs is missing */
   measure(bed: Bed, key: string): Promise<string | null>;
@@ -167,7 +169,11 @@ function idleRow(way: keyof typeof WAYS, count: number): QueueRow {
     const times = `${median(tookMs).toFixed(1)} ms, at most ${Math.max(...tookMs).toFixed(1)} ms`;
     return `server CPU ${(100 * share).toFixed(1)} % of a core; from push to ack ${times}`;
   }
-  return { name: `queue: 5 jobs a second, ${whole(count)} idle consumers, ${way}`, code: codeOf('idle', way), measure };
+  return {
+    name: `queue: 5 jobs a second, ${whole(count)} idle consumers, ${way}`,
+    code: codeOf('idle', way),
+    measure,
+  };
 }
 
 function counterRow(way: keyof typeof WAYS | 'SDK on etcd', count: number): QueueRow {

@@ -1,6 +1,7 @@
 /** What the recipes need from a client, and the helpers they share. */
 import { is, type Rules } from '../check-options.ts';
 import { ClientError, localError } from '../errors.ts';
+import type { KeepAlive } from '../keep-alive.ts';
 import type { Kv } from '../kv.ts';
 import type { AbortOptions } from '../options.ts';
 import type { KeySelector } from '../range.ts';
@@ -17,6 +18,8 @@ export interface RecipeClient {
     grant(ttlSec: number): Promise<{ readonly id: bigint; readonly ttlSec: number }>;
     revoke(id: bigint): Promise<unknown>;
     keepAliveOnce(id: bigint): Promise<{ readonly ttlSec: number }>;
+    /** A member's own client needs none, since its calls open no streams. */
+    keepAlive?(id: bigint): KeepAlive;
   };
   /** That of a namespace. */
   readonly keyPrefix?: Uint8Array;

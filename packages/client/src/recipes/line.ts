@@ -5,6 +5,7 @@
  * The line decides who goes next, and no more. Nothing is lost if two waiters both think that they are first.
  */
 import { toBytes } from '../bytes.ts';
+import type { KeepAlive } from '../keep-alive.ts';
 import { between, type KeySelector, keyAfter, prefix } from '../range.ts';
 import type { TxnResult } from '../response.ts';
 import { compare, type Op, op } from '../txn.ts';
@@ -27,7 +28,8 @@ export class Line {
   private readonly ttlSec: number;
   private ticket = '';
   private lease = 0n;
-  private renewal: ReturnType<typeof setTimeout> | undefined;
+  private renewal: ReturnType<typeof setInterval> | undefined;
+  private keepAlive: KeepAlive | undefined;
 
   /** @param ttlSec how long a waiter that has died keeps its place */
   constructor(client: RecipeClient, folder: string, ttlSec: number) {
@@ -72,7 +74,8 @@ export class Line {
     if (this.lease === 0n || !(await renew(client, this.lease))) {
       this.lease = (await client.lease.grant(this.ttlSec)).id;
       this.place = `${this.ticket}-${this.lease}`;
-      if (this.renewal === undefined) this.renewLater();
+      this.keepAlive?.stop();
+      this.renewal ??= setInterval(() => this.keepPlace(), (1000 * this.ttlSec) / 3);
     }
     await client.kv.put(this.key, '', { lease: this.lease });
   }
@@ -94,19 +97,15 @@ export class Line {
 
   /** It never fails, because the key expires by itself. */
   async leave(): Promise<void> {
-    clearTimeout(this.renewal);
+    clearInterval(this.renewal);
+    this.keepAlive?.stop();
     if (this.lease !== 0n) await discard(this.client, this.lease);
   }
 
-  /** All waiters of a process renew at the same moments, so that those of one client share a stream. */
-  private renewLater(): void {
-    const periodMs = (1000 * this.ttlSec) / 3;
-    const nowMs = performance.now();
-    // Rounding to the nearest moment keeps a timer that fires a little early from renewing twice.
-    const nextMs = (Math.round(nowMs / periodMs) + 1) * periodMs;
-    this.renewal = setTimeout(() => {
-      this.renewLater();
-      renew(this.client, this.lease).catch(() => {});
-    }, nextMs - nowMs);
+  /** A stream that stays open costs the server less than one for each renewal. Short waits need neither. */
+  private keepPlace(): void {
+    const { client, lease } = this;
+    if (client.lease.keepAlive === undefined) renew(client, lease).catch(() => {});
+    else if (this.keepAlive?.ended !== false) this.keepAlive = client.lease.keepAlive(lease);
   }
 }
