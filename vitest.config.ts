@@ -1,5 +1,5 @@
 import { globSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, matchesGlob } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -29,29 +29,27 @@ const SAMPLED = [
 ];
 const sampleScale = Number(process.env.QUORATE_TEST_SCALE ?? 1) / 5;
 
-/** These take ten seconds or so each. Like those that need Go, `npm test` runs them only if asked to. */
+/**
+ * These wait for real processes, sockets and timers, or take five seconds or more each. Like those that need Go,
+ * `npm test` runs them only if asked to.
+ */
 const SLOW = [
-  'packages/grpc-server/test/relay.test.ts',
-  'packages/mvcc/src/read/heads.test.ts',
-  'packages/mvcc/test/snapshot/builder.test.ts',
-  'packages/mvcc/test/snapshot/install.test.ts',
-  'packages/server/src/backup/node/s3-storage.test.ts',
-  'packages/server/src/services/maintenance/snapshot-download.test.ts',
-  'packages/server/test/applier-model.test.ts',
-  'packages/server/test/call-memory.test.ts',
-  'packages/server/test/cluster/overload.test.ts',
-  'packages/server/test/http/gone-clients.test.ts',
-  'packages/server/test/http/large-answers.test.ts',
-  'packages/server/test/http/waiting-requests.test.ts',
-  'packages/server/test/offline/migrate.test.ts',
+  'apps/quorate/test/{embedded,local-client,test-cluster}.test.ts',
+  'examples/*/test/*',
+  'packages/client/test/{connections,hostile,outages}.test.ts',
+  'packages/grpc-server/test/{conformance,relay}.test.ts',
+  'packages/mvcc/src/{backend/lmdb/free-list,read/heads}.test.ts',
+  'packages/mvcc/test/{failed-allocations,lists,snapshot/builder,snapshot/chunks,snapshot/install}.test.ts',
+  'packages/server/src/{backup/node/s3-storage,services/maintenance/snapshot-download}.test.ts',
+  'packages/server/test/{applier-model,call-memory,failed-start,maintenance-service,network}.test.ts',
+  'packages/server/test/{pipeline,serve,start-failure}.test.ts',
+  'packages/server/test/{http,offline,tls,transport}/*',
+  'packages/server/test/auth/{peer-port,races}.test.ts',
+  'packages/server/test/cluster/{bursts,leases,overload,second-cluster,slow-disk,snapshots}.test.ts',
   'packages/server/test/services/large-outcomes.test.ts',
-  'packages/server/test/start-failure.test.ts',
-  'packages/server/test/tls/listeners.test.ts',
-  'packages/server/test/transport/reconnects.test.ts',
-  'packages/server/test/transport/snapshots.test.ts',
   'packages/testing/src/server-sim/pinned.test.ts',
   'packages/wal/test/every-call-fails.test.ts',
-  'tests/v2/server.test.ts',
+  'tests/{recipes,upgrade,v2}/*',
 ];
 
 const top = import.meta.dirname;
@@ -101,8 +99,9 @@ const SHARED = [
 function projectOf(file: string): string {
   if (SAMPLED.includes(file)) return long ? 'simulated' : 'sampled';
   if (long && isSimulated(file)) return 'simulated';
-  if (!long && (SLOW.includes(file) || needsGo(file))) return 'slow';
+  if (!long && needsGo(file)) return 'slow';
   if (contains(file, NEEDS_VITE)) return 'vite';
+  if (!long && SLOW.some((pattern) => matchesGlob(file, pattern))) return 'slow';
   if (long) return 'real';
   if (contains(file, CHANGES_PROCESS) || contains(file, MEASURES_PROCESS)) return 'alone';
   return SHARED.find(({ paths }) => paths.test(file))?.name ?? 'alone';
