@@ -29,7 +29,7 @@ const inBundle = (path) => join(out, 'lib', relative(root, path));
 /** Copies a package and its production dependencies, in the layout and versions that pnpm installed. */
 function copyPackage(folder) {
   if (existsSync(inBundle(folder))) return;
-  const { files, dependencies = {}, optionalDependencies = {}, peerDependencies = {} } = manifestOf(folder);
+  const { files, dependencies = {}, optionalDependencies = {}, ...manifest } = manifestOf(folder);
   const isOurs = !relative(root, folder).startsWith('node_modules');
   const filter = (path) => ![NOT_RUN, OTHER_ADDONS].some((unwanted) => unwanted.test(relative(folder, path)));
   for (const part of isOurs ? ['package.json', ...files] : ['.'])
@@ -37,11 +37,11 @@ function copyPackage(folder) {
 
   const { resolve } = createRequire(join(folder, 'package.json'));
   const searched = resolve.paths('any').filter((path) => path.startsWith(`${root}/`));
-  for (const name of Object.keys({
-    ...dependencies,
-    ...optionalDependencies,
-    ...(isOurs && peerDependencies),
-  })) {
+  // Our optional peers are the offline tools and the console, which belong in the bundle.
+  const peers = Object.keys(manifest.peerDependencies ?? {}).filter(
+    (name) => isOurs || !manifest.peerDependenciesMeta?.[name]?.optional,
+  );
+  for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]) {
     const link = searched.map((path) => join(path, name)).find(existsSync);
     if (link === undefined) {
       if (name in optionalDependencies) continue;
