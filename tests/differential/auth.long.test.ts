@@ -2,7 +2,7 @@
  * Authentication beside the real etcd: 8,000 random requests by random callers, over gRPC and through the
  * gateway; tokens of each program accepted by the other; snapshots with users in both directions.
  *
- * `DIFFERENTIAL_SEED=...` replays a run; `QUORATE_TEST_SCALE` multiplies the number of requests.
+ * `DIFFERENTIAL_SEED=...` replays a run; `QUORATE_TEST_SCALE` multiplies the number of histories.
  */
 import { execFile } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
@@ -20,8 +20,9 @@ import { exchange } from './http-exchange.ts';
 import { normalise } from './normalise.ts';
 import { whenVersioned } from './versioned.ts';
 
-const HISTORIES = 4;
-const REQUESTS = Math.ceil((4_000 / HISTORIES) * Number(process.env.QUORATE_TEST_SCALE ?? 1));
+const HISTORIES = Math.ceil(4 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
+/** A shorter history may end before its users have any permissions. */
+const REQUESTS = 1_000;
 const seed = process.env.DIFFERENTIAL_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
 const ROOT = { name: 'root', password: PASSWORDS[0] };
 const key = Buffer.from('k');

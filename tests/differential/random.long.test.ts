@@ -15,8 +15,8 @@ import { whenVersioned } from './versioned.ts';
 const installed = findEtcd() !== null;
 if (!installed) console.warn('SKIPPED: the real etcd could not be built, so nothing was compared with it');
 
-const HISTORIES = 10;
-const REQUESTS = Math.ceil((20_000 / HISTORIES) * Number(process.env.QUORATE_TEST_SCALE ?? 1));
+const HISTORIES = Math.ceil(10 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
+const REQUESTS = 2_000;
 const seed = process.env.DIFFERENTIAL_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
 
 describe.skipIf(!installed)(`random requests, same answers as etcd (DIFFERENTIAL_SEED=${seed})`, () => {

@@ -9,7 +9,8 @@ import { DIRECTORY, diskWith } from './images.ts';
 import { firstWrongEntry, lastAck, startWriter, TASK } from './writer-task.ts';
 
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? '1');
-const IMAGES = Math.ceil(250 * SCALE);
+/** With fewer images, one of the kinds of damage that the test asks for may be missing by chance. */
+const IMAGES = Math.max(125, Math.ceil(250 * SCALE));
 const recorder = buildRecorder();
 const needsGcc = recorder === null ? ' (skipped: no GCC 16 on this machine)' : '';
 const metadata = Buffer.from('writer');
