@@ -15,10 +15,10 @@ export interface RelayedStream<Q> {
  * Opens a call that streams both ways. It is not opened again after a failure: the other client does that.
  */
 export async function relayStream<Q, R>(
-  { rpc }: Client,
+  client: Client,
   method: MethodDescriptor<Q, R>,
   listener: { onMessage(response: R): void; onEnd(error: ClientError | null): void },
   options: CallOptions,
 ): Promise<RelayedStream<Q>> {
-  return rpc.openStream(method, await rpc.route(options), options, listener);
+  return client.rpc.openStream(method, await client.rpc.route(options), options, listener);
 }
