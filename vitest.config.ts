@@ -30,8 +30,8 @@ const SAMPLED = [
 const sampleScale = Number(process.env.QUORATE_TEST_SCALE ?? 1) / 5;
 
 /**
- * These wait for real processes, sockets and timers, or take five seconds or more each. Like those that need Go,
- * `npm test` runs them only if asked to.
+ * These wait for real processes, sockets and timers, or take five seconds or more each. Like those that need
+ * Go, `npm test` runs them only if asked to.
  */
 const SLOW = [
   'apps/quorate/test/{embedded,local-client,test-cluster}.test.ts',

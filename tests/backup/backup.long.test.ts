@@ -75,6 +75,8 @@ test('SIGKILL under load leaves no gap, and SIGTERM leaves nothing out', LONG, a
   }
   const { server, client } = await serve(options);
   await reached(target, await put(client, 'after'));
+  // A new snapshot can be complete before the segment with the last entries from before the kill.
+  await eventually(async () => expect(await rangesOf(target)).toHaveLength(1));
   for (const revision of lastAcknowledged) {
     const restored = await serveRestored(target, `--to-revision=${revision}`);
     await expectSameHistory(restored.client, client, revision);
