@@ -3,7 +3,6 @@
  * locked while a tool works on it, and is refused if a server is using it.
  */
 
-export { Pki } from '@quorate/server/internal';
 export { DiskError, describeVerification, dumpWal, verifyWal, type WalVerification } from '@quorate/wal';
 export { type BackupRange, type BackupVerification, listBackup, verifyBackup } from './backup/inspect.ts';
 export { writeBackupKey } from './backup/keys.ts';
@@ -11,6 +10,7 @@ export type { RestoreTarget } from './backup/plan.ts';
 export { type PastKeys, type PastKeysOptions, withPastKeys } from './backup/read-keys.ts';
 export { type BackupRestoreOptions, type RestoredBackup, restoreBackup } from './backup/restore.ts';
 export type { BackupSource } from './backup/source.ts';
+export { issueUserCertificate, type UserCertificate } from './certificate.ts';
 export { type ClusterPlan, parseInitialCluster } from './cluster-plan.ts';
 export { clusterIdOf, copyFolder } from './copy.ts';
 export { defragmentFolder } from './defragment.ts';

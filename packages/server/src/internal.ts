@@ -68,7 +68,6 @@ export {
   VERBATIM_TABLES,
 } from './snapshot-file/schema.ts';
 export { readIntent, writeIntent } from './snapshots/install-intent.ts';
-export { Pki } from './tls/pki.ts';
 export type { MemberIdentity } from './transport/owner.ts';
 
 /** This is written out, so that the package's types need none of a dependency's. */

@@ -1,5 +1,4 @@
 /** cert issue: makes a client certificate with the authority of `quorate init`. */
-import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Run } from '../command.ts';
@@ -20,11 +19,8 @@ export const issue: Run = async ({ io }, { args, flags }) => {
       'there is no authority here: run this on a member that `quorate init` or `quorate join` set up, as its user',
     );
   const out = flags.string('out') || user;
-  const files = await offline(async ({ Pki }) => {
-    const pki = new Pki(folder, { wallMs: Date.now, randomBytes });
-    const { cert, key } = pki.issueUser(user, validityMs);
-    return { 'client.key': key, 'client.crt': cert, 'ca.crt': pki.read('client-ca').cert };
-  });
+  const { cert, key, ca } = await offline((tools) => tools.issueUserCertificate(folder, user, validityMs));
+  const files = { 'client.key': key, 'client.crt': cert, 'ca.crt': ca };
   mkdirSync(out, { recursive: true, mode: 0o700 });
   // A key that is in use must not be replaced.
   for (const [name, text] of Object.entries(files))
