@@ -34,22 +34,18 @@ const sampleScale = Number(process.env.QUORATE_TEST_SCALE ?? 1) / 5;
  * Go, `npm test` runs them only if asked to.
  */
 const SLOW = [
-  'apps/quorate/test/{embedded,local-client,test-cluster}.test.ts',
-  'examples/*/test/*',
-  'packages/client/test/{connections,hostile,outages}.test.ts',
-  'packages/grpc-server/test/{conformance,relay}.test.ts',
+  '{apps,examples}/*/test/*',
+  'packages/{client,grpc-server,server}/test/*',
+  'packages/raft-node/test/{crash-images,real}.test.ts',
   'packages/mvcc/src/{backend/lmdb/free-list,read/heads}.test.ts',
   'packages/mvcc/test/{failed-allocations,lists,snapshot/builder,snapshot/chunks,snapshot/install}.test.ts',
   'packages/server/src/{backup/node/s3-storage,services/maintenance/snapshot-download}.test.ts',
-  'packages/server/test/{applier-model,call-memory,failed-start,maintenance-service,network}.test.ts',
-  'packages/server/test/{pipeline,serve,start-failure}.test.ts',
-  'packages/server/test/{http,offline,tls,transport}/*',
+  'packages/server/test/{cluster,http,offline,tls,transport}/*',
   'packages/server/test/auth/{peer-port,races}.test.ts',
-  'packages/server/test/cluster/{bursts,leases,overload,second-cluster,slow-disk,snapshots}.test.ts',
   'packages/server/test/services/large-outcomes.test.ts',
-  'packages/testing/src/server-sim/pinned.test.ts',
+  'packages/testing/src/server-sim/{pinned,server-sim}.test.ts',
   'packages/wal/test/every-call-fails.test.ts',
-  'tests/{recipes,upgrade,v2}/*',
+  'tests/{interop,recipes,upgrade,v2}/*',
 ];
 
 const top = import.meta.dirname;
@@ -90,7 +86,7 @@ const MEASURES_PROCESS = /(memory|cpu|resource)Usage|getActiveResources|probeDes
  * are slower again. A helper that registers hooks when it is imported cannot be used in one.
  */
 const SHARED = [
-  { name: 'member', paths: /server\/test\/(auth|cluster|services)\/|\/server-sim\// },
+  { name: 'member', paths: /server\/test\/(auth|services)\/|\/server-sim\// },
   { name: 'raft', paths: /^packages\/raft\/|\/raft-sim\// },
   { name: 'store', paths: /^packages\/mvcc\// },
   { name: 'unit', paths: /\/src\/|^packages\/proto\// },
@@ -129,7 +125,7 @@ const PROJECTS = [
 ];
 const filesByProject = Object.groupBy(files, projectOf);
 
-/** Started last, one of these would keep the other worker idle for minutes. */
+/** Started last, one of these would keep the other workers idle for minutes. */
 const EARLY = /server-sim\.long|\/nemesis\/.*\.long|\/kubernetes\.long/;
 
 class Scheduled extends BaseSequencer {
@@ -159,7 +155,8 @@ export default defineConfig({
     expect: { poll: { timeout: 30_000 } },
     // The first line of a failure is all that a cut log may keep, so it should say what was found.
     chaiConfig: { truncateThreshold: 300 },
-    maxWorkers: 2,
+    // Most tests spend much of their time waiting for other processes, so two cores can serve more than two.
+    maxWorkers: long && !forRelease ? 4 : 3,
     sequence: { sequencer: Scheduled },
   },
 });
