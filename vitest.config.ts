@@ -125,7 +125,7 @@ const PROJECTS = [
 ];
 const filesByProject = Object.groupBy(files, projectOf);
 
-/** Started last, one of these would keep the other workers idle for minutes. */
+/** Started last, one of these would keep the other worker idle for minutes. */
 const EARLY = /server-sim\.long|\/nemesis\/.*\.long|\/kubernetes\.long/;
 
 class Scheduled extends BaseSequencer {
@@ -155,8 +155,8 @@ export default defineConfig({
     expect: { poll: { timeout: 30_000 } },
     // The first line of a failure is all that a cut log may keep, so it should say what was found.
     chaiConfig: { truncateThreshold: 300 },
-    // Most tests spend much of their time waiting for other processes, so two cores can serve more than two.
-    maxWorkers: long && !forRelease ? 4 : 3,
+    // Two cores are busy with two files. More at once only starve the servers that the tests start.
+    maxWorkers: 2,
     sequence: { sequencer: Scheduled },
   },
 });
