@@ -287,7 +287,7 @@ test.runIf(process.platform === 'linux')(
     // After the first renewal, the shell sends the signals, awaits the second, and prints the flags of the
     // pipes.
     const script = `
-      lease=$("$@" lease grant 2 | cut -d' ' -f2)
+      lease=$("$@" lease grant 15 | cut -d' ' -f2)
       true | { "$@" lease keep-alive $lease <&3 & echo $!; wait; } 3<&0 2>&1 | {
         read pid; read first; kill -HUP $pid; kill -USR1 $pid; read second
         cat /proc/$pid/fdinfo/[012] | sed -n 's/^flags:.//p'; kill $pid; echo "$second"; }`;

@@ -67,8 +67,10 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
   const verdict = await inWorld({ ...options, flags, load: LOAD }, async (world) => {
     const { cluster, random, recorder } = world;
     await sleep(1000);
-    const until = performance.now() + seconds * 1000;
-    while (performance.now() < until) {
+    const beganMs = performance.now();
+    // On a busy machine one fault can take the whole time, so a run with too few goes on for a while.
+    const lengthSec = (): number => (struckIn(tally) < leastFaults(seconds) ? 3 * seconds : seconds);
+    while (performance.now() - beganMs < lengthSec() * 1000) {
       const fault = random.pick(plan.faults);
       const fromNs = recorder.nowNs();
       const { fired, detail } = await fault.inject(world);
@@ -126,6 +128,14 @@ function countCalls({ calls }: History): { ok: number; failed: number; unknown: 
   return { ok: count('ok'), failed: count('failed'), unknown: count('unknown') };
 }
 
+function struckIn(faults: NemesisReport['faults']): number {
+  return Object.values(faults).reduce((sum, { fired }) => sum + fired, 0);
+}
+
+function leastFaults(seconds: number): number {
+  return Math.max(1, Math.floor(seconds / 20));
+}
+
 /** The coverage minimums that the run missed. */
 function shortfallsOf(
   report: Pick<NemesisReport, 'ok' | 'kills' | 'leaderChanges' | 'revisions' | 'faults' | 'plan'>,
@@ -139,11 +149,7 @@ function shortfallsOf(
   atLeast('answered calls', report.ok, seconds * 5);
   atLeast('revisions', report.revisions, seconds);
   const tried = Object.entries(report.faults);
-  atLeast(
-    'faults that struck',
-    tried.reduce((sum, [, { fired }]) => sum + fired, 0),
-    Math.max(1, Math.floor(seconds / 20)),
-  );
+  atLeast('faults that struck', struckIn(report.faults), leastFaults(seconds));
   const deposing = tried.filter(([name]) =>
     /^(kill-leader|kill-all|pause-leader-(3|10)x|partition-leader|move-leader)$/.test(name),
   );
