@@ -1,5 +1,5 @@
 /** Summaries of one run and of several. */
-import type { NemesisReport } from './run.ts';
+import { type NemesisReport, struckIn } from './run.ts';
 
 export function describeReport(report: NemesisReport): string {
   const {
@@ -29,11 +29,9 @@ export function describeReport(report: NemesisReport): string {
 export function summary(reports: readonly NemesisReport[]): string {
   const sum = (of: (report: NemesisReport) => number) =>
     reports.reduce((total, report) => total + of(report), 0);
-  const struck = (report: NemesisReport) =>
-    Object.values(report.faults).reduce((total, { fired }) => total + fired, 0);
   return [
     `${reports.length} runs, ${sum((r) => r.options.seconds)} s:`,
-    `${sum((r) => r.ok)} calls answered, ${sum(struck)} faults, ${sum((r) => r.kills)} kills,`,
+    `${sum((r) => r.ok)} calls answered, ${sum((r) => struckIn(r.faults))} faults, ${sum((r) => r.kills)} kills,`,
     `${sum((r) => r.leaderChanges)} leader changes, ${sum((r) => r.violations.length)} violations`,
   ].join(' ');
 }

@@ -128,7 +128,7 @@ function countCalls({ calls }: History): { ok: number; failed: number; unknown: 
   return { ok: count('ok'), failed: count('failed'), unknown: count('unknown') };
 }
 
-function struckIn(faults: NemesisReport['faults']): number {
+export function struckIn(faults: NemesisReport['faults']): number {
   return Object.values(faults).reduce((sum, { fired }) => sum + fired, 0);
 }
 
