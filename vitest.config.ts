@@ -30,7 +30,7 @@ const SAMPLED = [
 const sampleScale = Number(process.env.QUORATE_TEST_SCALE ?? 1) / 5;
 
 /**
- * These wait for real processes, sockets and timers, or take five seconds or more each. Like those that need
+ * These start whole members, processes or sockets, or take five seconds or more each. Like those that need
  * Go, `npm test` runs them only if asked to.
  */
 const SLOW = [
