@@ -109,7 +109,10 @@ export class Client extends Namespace implements AsyncDisposable {
     }
   }
 
-  /** Asks for a progress report on all watches; it comes as a batch without events. */
+  /**
+   * Asks for a progress report on all watches; it comes as a batch without events. etcd ignores the request
+   * while any watch is catching up, or has started or resumed at a revision that does not exist yet.
+   */
   requestWatchProgress(): void {
     for (const hub of this.busyHubs) hub.requestProgress();
   }

@@ -186,6 +186,16 @@ describe.skipIf(!installed)('against etcd', () => {
     for await (const batch of quiet) return expect(batch.events).toEqual([]);
   });
 
+  test('the history of a deleted key ends beside a watch that keeps etcd from reporting progress', async () => {
+    await client.kv.put('gone', '1');
+    await client.kv.delete('gone');
+    const { header } = await client.kv.put('other', '1');
+    await using waiting = client.watch('quiet', { startRevision: header.revision + 1 });
+    await waiting.created;
+    const { versions } = await client.inspect.history('gone');
+    expect(versions.map(({ type }) => type)).toEqual(['delete', 'put']);
+  });
+
   test('a watch on an empty range is refused', async () => {
     expect(await code(take(client.watch(between('b', 'a')), 1))).toBe('WATCHER_RANGE_EMPTY');
   });

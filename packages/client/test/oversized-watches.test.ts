@@ -88,11 +88,17 @@ describe.each([
 
   test('a move to another stream, and still get progress reports and end with the client', async () => {
     await using client = connect({ endpoints: server.endpoint, maxSendBytes: 4 * MiB });
-    const moved = client.watch('quiet')[Symbol.asyncIterator]();
+    const quiet = client.watch('quiet');
+    await quiet.created;
+    const moved = quiet[Symbol.asyncIterator]();
     await expect(client.watch('k'.repeat(3 * MiB)).created).rejects.toThrow('larger than max');
-    client.requestWatchProgress();
-    expect((await moved.next()).value).toMatchObject({ events: [] });
+    // etcd reports no progress until the store has reached the revision that the watch resumes from, nor
+    // while the watch catches up.
+    const { header } = await client.kv.put('other', '1');
+    const asking = setInterval(() => client.requestWatchProgress(), 20);
+    onTestFinished(() => clearInterval(asking));
+    expect((await moved.next()).value).toMatchObject({ header: { revision: header.revision }, events: [] });
     client.close();
-    await expect(moved.next()).rejects.toMatchObject({ code: 'CLOSED' });
+    await expect(values(quiet)).rejects.toMatchObject({ code: 'CLOSED' });
   });
 });

@@ -8,6 +8,7 @@ import { WatchCanceledError } from '../errors.ts';
 import { CALL_RULES, type CallOptions } from '../options.ts';
 import { printable } from '../printable.ts';
 import { KeyValue } from '../response.ts';
+import { WatchHub } from '../watch-hub.ts';
 import { callOptionsOf, ifSupported, QUORATE } from './service.ts';
 
 /** When and by whom a revision was made. */
@@ -131,12 +132,14 @@ async function* replay(
   const { header, kvs } = await client.kv.range(key, { keysOnly: true, ...options });
   const lastRevision = kvs[0]?.modRevision ?? header.revision;
   const abort = options.signal && { signal: options.signal };
-  const asking = setInterval(() => client.requestWatchProgress(), ASK_EVERY_MS);
+  // It needs a stream of its own: etcd reports no progress on one where any watch waits for a later revision.
+  const hub = new WatchHub(client.rpc, client.rpc.settings.requireLeader, new Set());
+  const asking = setInterval(() => hub.requestProgress(), ASK_EVERY_MS);
   let seenRevision = 0;
   try {
     for (let startRevision = 1; seenRevision < lastRevision;) {
       try {
-        for await (const { header, events } of client.watch(key, { startRevision, ...abort })) {
+        for await (const { header, events } of hub.watch(key, { startRevision, ...abort })) {
           for (const { type, kv } of events)
             if (kv.modRevision > seenRevision && kv.modRevision <= lastRevision)
               yield { type, kv, origin: null };
