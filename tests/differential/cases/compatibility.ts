@@ -25,16 +25,19 @@ export const compatibilityCases: readonly CompatibilityCase[] = [
       const revision = await revisionOf(endpoint, put('progress/a', '1'));
       const stream = endpoint.watch();
       const seen: string[] = [];
+      const answered = Promise.withResolvers<void>();
       const ended = new Promise<void>((resolve, reject) => {
         stream.onResponse(({ created, events, header }) => {
           const kind = created ? 'created' : events.length > 0 ? 'event' : 'progress';
           seen.push(`${kind} at +${(header?.revision ?? 0n) - revision}`);
+          answered.resolve();
           if (kind === 'event') resolve();
         });
         stream.onEnd(({ message }) => reject(new Error(message)));
       });
       stream.send({ createRequest: { key: b('progress/a'), startRevision: revision + 1n } });
       stream.send({ progressRequest: {} });
+      await Promise.race([answered.promise, ended]);
       // By the time that this is answered, the stream's requests have been taken in.
       await revisionOf(endpoint, range('progress/a'));
       await revisionOf(endpoint, put('progress/a', '2'));
