@@ -92,13 +92,12 @@ describe.each([
     await quiet.created;
     const moved = quiet[Symbol.asyncIterator]();
     await expect(client.watch('k'.repeat(3 * MiB)).created).rejects.toThrow('larger than max');
-    // etcd reports no progress until the store has reached the revision that the watch resumes from, nor
-    // while the watch catches up.
-    const { header } = await client.kv.put('other', '1');
-    const asking = setInterval(() => client.requestWatchProgress(), 20);
-    onTestFinished(() => clearInterval(asking));
+    // etcd reports progress only once the resumed watch has begun and has caught up, which an event proves.
+    const { header } = await client.kv.put('quiet', '1');
+    expect((await moved.next()).value.events).toHaveLength(1);
+    client.requestWatchProgress();
     expect((await moved.next()).value).toMatchObject({ header: { revision: header.revision }, events: [] });
     client.close();
-    await expect(values(quiet)).rejects.toMatchObject({ code: 'CLOSED' });
+    await expect(moved.next()).rejects.toMatchObject({ code: 'CLOSED' });
   });
 });
