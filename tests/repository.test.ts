@@ -153,7 +153,10 @@ describe('imports', () => {
 
 /** The folders and top files of the server, lowest first. Each may import only those before it. */
 const SERVER_LAYERS = {
-  runtime: ['env.ts', 'errors.ts', 'runtime', 'unsafe', 'config', 'tls'],
+  base: [
+    ...['env.ts', 'errors.ts', 'failures', 'logging', 'telemetry', 'concurrency'],
+    ...['data-folder', 'unsafe', 'config', 'tls'],
+  ],
   member: [
     ...['membership', 'transport', 'lease', 'auth', 'limits', 'apply'],
     ...['snapshots', 'consensus', 'cluster', 'integrity', 'member', 'node'],

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { run } from '../../packages/ctl/src/index.ts';
 import { copyFolder } from '../../packages/offline/src/copy.ts';
 import { hashFile } from '../../packages/offline/src/hash.ts';
-import { DATA_FORMAT } from '../../packages/server/src/runtime/data-folder.ts';
+import { DATA_FORMAT } from '../../packages/server/src/data-folder/data-folder.ts';
 import { connectAsRoot, describeContents, FOLDERS } from './contents.ts';
 
 /** The first sample of format 2 is from a build whose index had no checksums yet. */

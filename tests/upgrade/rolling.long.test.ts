@@ -19,7 +19,7 @@ import {
   type World,
 } from '@quorate/testing';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { DATA_FORMAT } from '../../packages/server/src/runtime/data-folder.ts';
+import { DATA_FORMAT } from '../../packages/server/src/data-folder/data-folder.ts';
 import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/membership.ts';
 import { eventually } from '../clients/support/program.ts';
 

@@ -12,8 +12,8 @@ import { promisify } from 'node:util';
 import { openStore, type Store, StoreBusyError } from '@quorate/mvcc';
 import { decodeEntry, encodeEntry } from '../src/apply/entry-codec.ts';
 import { NO_STAMP, Stamps } from '../src/apply/stamp.ts';
+import { SLASH } from '../src/member/key-folders.ts';
 import { SpaceFold } from '../src/member/space.ts';
-import { SLASH } from '../src/runtime/folders.ts';
 
 const KEYS = Number(process.argv[2] ?? 1_000_000);
 /** A prime, which scatters the keys over the log. */

@@ -12,8 +12,12 @@ export type { MemberLimits } from './config/member-config.ts';
 export { DEFAULT_MEMBER_CONFIG, type MemberConfig } from './config/member-config.ts';
 export { withAbsolutePaths } from './config/paths.ts';
 export { type FlagValue, parseValue, Settings } from './config/settings.ts';
+export { DataFolderError, type DataFolderProblem } from './data-folder/data-folder.ts';
 export type { Env, Logger, LogLevel, Timer } from './env.ts';
 export { DomainError } from './errors.ts';
+export { type Failpoint, listFailpoints, NO_FAILPOINTS } from './failures/failpoints.ts';
+// The member and its environment.
+export { remedyFor } from './failures/remedy.ts';
 export type { Member } from './member/member.ts';
 export { startMember } from './member/start-member.ts';
 export type { World } from './member/world.ts';
@@ -21,10 +25,6 @@ export type { MemberInfo } from './membership/members.ts';
 export { createLogger, type ProcessLogger } from './node/logger.ts';
 export { guardProcess } from './node/process-guard.ts';
 export { nodeWorld } from './node/world.ts';
-export { DataFolderError, type DataFolderProblem } from './runtime/data-folder.ts';
-export { type Failpoint, listFailpoints, NO_FAILPOINTS } from './runtime/failpoints.ts';
-// The member and its environment.
-export { remedyFor } from './runtime/remedy.ts';
 // The server.
 export { type Server, startServer } from './server.ts';
 export {

@@ -28,13 +28,6 @@ export { checkAdvertised } from './cluster/peer-urls.ts';
 export { LOCATION_SYNTAX, parseLocation } from './config/backup-location.ts';
 export type { InitialMember } from './config/member-config.ts';
 export { parseUrls } from './config/urls.ts';
-export type { Env } from './env.ts';
-export { completion, isMemoryRefusal } from './errors.ts';
-export { LEASES_TABLE } from './lease/lease.ts';
-export { Lessor } from './lease/lessor.ts';
-export { decodeId, formatId } from './membership/ids.ts';
-export { Members, unstartedMember, writeInitialMembers } from './membership/members.ts';
-export { nodeEnv } from './node/env.ts';
 export {
   createEmptyFile,
   type DataFolder,
@@ -46,9 +39,15 @@ export {
   STORE_FOLDER,
   walDirectoryOf,
   writeFormat,
-} from './runtime/data-folder.ts';
-export { NO_FAILPOINTS } from './runtime/failpoints.ts';
-export { firstAddress } from './runtime/first-address.ts';
+} from './data-folder/data-folder.ts';
+export type { Env } from './env.ts';
+export { completion, isMemoryRefusal } from './errors.ts';
+export { NO_FAILPOINTS } from './failures/failpoints.ts';
+export { LEASES_TABLE } from './lease/lease.ts';
+export { Lessor } from './lease/lessor.ts';
+export { decodeId, formatId } from './membership/ids.ts';
+export { Members, unstartedMember, writeInitialMembers } from './membership/members.ts';
+export { nodeEnv } from './node/env.ts';
 export {
   decodeCompactionRequest,
   decodeDeleteRangeRequest,
@@ -68,6 +67,7 @@ export {
   VERBATIM_TABLES,
 } from './snapshot-file/schema.ts';
 export { readIntent, writeIntent } from './snapshots/install-intent.ts';
+export { firstAddress } from './tls/first-address.ts';
 export type { MemberIdentity } from './transport/owner.ts';
 
 /** This is written out, so that the package's types need none of a dependency's. */

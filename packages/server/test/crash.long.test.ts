@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findProgram, Random } from '@quorate/testing';
 import { afterAll, describe, expect, test } from 'vitest';
-import { listFailpoints } from '../src/runtime/failpoints.ts';
+import { listFailpoints } from '../src/failures/failpoints.ts';
 import { problemsOf, reopen, runHost, Spoken } from './support/crash-run.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'quorate-crash-'));

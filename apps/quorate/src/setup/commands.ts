@@ -14,7 +14,7 @@ import { type Flags, listenHostOf, type Place, SetupFolder } from './folder.ts';
 import { invite } from './invitation.ts';
 import { joinCluster } from './join.ts';
 import { numberOf, PORTS, parse, text, type Values } from './options.ts';
-import { runPodCommand } from './pod-commands.ts';
+import { runPodCommand } from './pod/commands.ts';
 import { parseToken } from './protocol.ts';
 import { DEFAULT_FLAGS, INVITATION_VALIDITY_MS, inheritedFlags } from './upkeep.ts';
 

@@ -24,9 +24,9 @@ import {
   MoveState_Phase as Phase,
 } from '@quorate/proto';
 import { AUTH_TABLES, type AuthStore } from '../auth/auth-store.ts';
+import { Listeners } from '../concurrency/listeners.ts';
 import { DomainError } from '../errors.ts';
 import type { LeaseState } from '../lease/lessor.ts';
-import { Listeners } from '../runtime/listeners.ts';
 import type { Operation } from './operations.ts';
 
 export const MOVE_TABLE = 'move';

@@ -61,7 +61,7 @@ function sumOf(steps: readonly TxnStep[]): number {
   return sum;
 }
 
-export class Quota {
+export class SpaceQuota {
   readonly #limitBytes: number;
   readonly #sizeBytes: () => number;
   #lastSize = 0;

@@ -14,7 +14,7 @@
  */
 import type { Steps, Store, WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
-import type { Failpoint } from '../runtime/failpoints.ts';
+import type { Failpoint } from '../failures/failpoints.ts';
 import { compareRange, compareRecord, counterexampleOptions } from './compare.ts';
 import { type Answer, addPrevious, applyDeleteRange, applyPut, currentRevision, type Leases } from './kv.ts';
 import type { TxnOperation, TxnStep } from './operations.ts';

@@ -11,9 +11,9 @@
  * hosts by a hash or so. All refusals take the same way, or their order would show which names exist.
  */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
+import { KeyedSemaphore, Semaphore } from '../concurrency/semaphore.ts';
 import type { Env } from '../env.ts';
 import { type Cancellable, DomainError } from '../errors.ts';
-import { KeyedSemaphore, Semaphore } from '../runtime/semaphore.ts';
 import type { User } from './auth-store.ts';
 
 /** bcrypt off the event loop. The real one is `../node/bcrypt.ts`. */

@@ -11,7 +11,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { BackupPolicy } from '../config/backup.ts';
 import type { LoggedMember } from '../member/views.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
 import {
   listStream,

@@ -1,8 +1,8 @@
 /** Sleeping and retrying for the backup's background loops, all cancelled together. */
 
 import { sleep } from '../env.ts';
+import { ThrottledLog } from '../logging/throttled-log.ts';
 import type { LoggedMember } from '../member/views.ts';
-import { ThrottledLog } from '../runtime/throttled-log.ts';
 
 const FIRST_RETRY_MS = 100;
 const MAX_RETRY_MS = 5_000;

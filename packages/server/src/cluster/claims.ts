@@ -17,9 +17,9 @@
  * The marker `claimed-by-CLUSTER` then refuses each later start, which would take writes until the next call.
  */
 import type { ActingHost } from '../consensus/host.ts';
+import type { Markers } from '../data-folder/markers.ts';
 import { formatId } from '../membership/ids.ts';
 import { hasStarted, type Members } from '../membership/members.ts';
-import type { Markers } from '../runtime/markers.ts';
 import type { Claim, FetchCluster, RemoteCluster } from '../transport/owner.ts';
 import { BootstrapError } from './bootstrap.ts';
 import { hasAlwaysBeenAlone } from './logged-members.ts';

@@ -16,10 +16,10 @@
  * the log has an entry, so a log without the marker belongs to a cluster that has formed.
  */
 import type { ActingHost } from '../consensus/host.ts';
+import type { Markers } from '../data-folder/markers.ts';
 import type { Env } from '../env.ts';
 import { formatId } from '../membership/ids.ts';
 import { hasStarted, type MemberInfo } from '../membership/members.ts';
-import type { Markers } from '../runtime/markers.ts';
 import { BootstrapError } from './bootstrap.ts';
 
 const METHOD = 'formation';

@@ -9,7 +9,7 @@
  */
 
 import { ValueError } from '@quorate/proto/flags';
-import { redactUrls } from '../runtime/redact.ts';
+import { redactUrls } from '../logging/redact.ts';
 import { type Flag, findFlag, OBSOLETE_FLAGS } from './flags.ts';
 import { withReplacement } from './removed.ts';
 import { type FlagValue, parseValue } from './settings.ts';

@@ -2,7 +2,7 @@
 
 import { defaultLimits } from '@quorate/grpc-server';
 import { ValueError } from '@quorate/proto/flags';
-import { dataDirectoryOf } from '../runtime/data-folder.ts';
+import { dataDirectoryOf } from '../data-folder/data-folder.ts';
 import { advertisedUrls } from './advertise.ts';
 import { adviceOn } from './advice.ts';
 import { type AuthConfig, authConfig } from './auth.ts';

@@ -1,4 +1,4 @@
-import { redactUrls } from '../runtime/redact.ts';
+import { redactUrls } from '../logging/redact.ts';
 
 /** The configuration parses but is invalid or unsupported: exit status 1. */
 export class ConfigError extends Error {

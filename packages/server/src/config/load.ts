@@ -4,7 +4,7 @@
  * The order is etcd's: flag syntax (even with a file), stray arguments, `--version`, then the file or the
  * environment, then the checks in `config.ts`.
  */
-import { redactUrls } from '../runtime/redact.ts';
+import { redactUrls } from '../logging/redact.ts';
 import { type CommandLine, parseCommandLine, UsageError } from './command-line.ts';
 import { resolveConfig, type ServerConfig } from './config.ts';
 import { type Environment, readEnvironment } from './environment.ts';

@@ -1,6 +1,6 @@
 /** The output of `quorate config print`: every flag, where its value comes from, and the value in force. */
 
-import { isSecretName, REDACTED, redactUrls } from '../runtime/redact.ts';
+import { isSecretName, REDACTED, redactUrls } from '../logging/redact.ts';
 import type { ServerConfig } from './config.ts';
 import { FEATURE_GATES, type GateName } from './feature-gates.ts';
 import { FLAGS, type Flag, type FlagName } from './flags.ts';

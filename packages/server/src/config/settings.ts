@@ -2,7 +2,7 @@
 
 import { clampToSafeInteger } from '@quorate/proto';
 import { parseBool, parseDurationMs, parseInteger, ValueError } from '@quorate/proto/flags';
-import { parseOrigin } from '../runtime/browser-access.ts';
+import { parseOrigin } from './browser-access.ts';
 import { CHOICES, FLAGS, type Flag, type FlagName, findFlag } from './flags.ts';
 import { type EndpointUrl, parseUrls } from './urls.ts';
 

@@ -20,13 +20,13 @@ import { describe, expect, test } from 'vitest';
 import type { Env } from '../env.ts';
 import { encodeChange } from '../membership/change.ts';
 import { ConfHistory } from '../membership/conf-history.ts';
-import { TurnEnd } from '../runtime/turn-end.ts';
 import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network } from '../transport/network.ts';
 import { NO_PEERS } from '../transport/network.ts';
 import { Driver } from './driver.ts';
 import { Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
+import { TurnEnd } from './turn-end.ts';
 import { WalStorage } from './wal-storage.ts';
 
 const TICK_MS = 100;

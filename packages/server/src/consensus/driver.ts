@@ -47,21 +47,21 @@ import {
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
 import type { Env, Timer } from '../env.ts';
-import { assert } from '../runtime/assert.ts';
-import type { Failpoint } from '../runtime/failpoints.ts';
-import type { TurnEnd } from '../runtime/turn-end.ts';
+import { assert } from '../failures/assert.ts';
+import type { Failpoint } from '../failures/failpoints.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network, PeerReport } from '../transport/network.ts';
 import { CommitDelay } from './commit-delay.ts';
 import { CommitGate } from './commit-gate.ts';
 import { ConfigChanges, type Recheck } from './config-changes.ts';
-import { Outbox } from './outbox.ts';
+import { MessageSender } from './message-sender.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
 import { Stragglers } from './stragglers.ts';
 import { SyncMonitor } from './sync-monitor.ts';
 import { type Tick, Ticker } from './ticker.ts';
+import type { TurnEnd } from './turn-end.ts';
 import type { WalStorage } from './wal-storage.ts';
 
 export interface DriverOptions {
@@ -132,7 +132,7 @@ export class Driver {
   readonly #commitGate: CommitGate;
   readonly #stragglers: Stragglers;
   readonly #changes: ConfigChanges;
-  readonly #outbox: Outbox;
+  readonly #sender: MessageSender;
   readonly #ticker: Ticker;
   readonly #pending: PendingReady[] = [];
   readonly #recoveredCommit: number;
@@ -167,7 +167,7 @@ export class Driver {
     this.#commitDelay = new CommitDelay(env, () => this.scheduleTurn());
     this.#stragglers = new Stragglers(node, options.wal, env, () => this.scheduleTurn());
     this.#changes = new ConfigChanges(node, proposals, env);
-    this.#outbox = new Outbox(options.network, snapshots, env);
+    this.#sender = new MessageSender(options.network, snapshots, env);
     this.#ticker = new Ticker(env, options.tickMs, (tick) => this.#onTick(tick));
     const status = node.status();
     this.#term = status.hardState.term;
@@ -325,7 +325,7 @@ export class Driver {
 
   /** Sends nothing until another member leads, for at most `ticks`. To raft, that is a partition. */
   fallSilent(ticks: number): void {
-    this.#outbox.silenceFor(ticks);
+    this.#sender.silenceFor(ticks);
   }
 
   /** Stops turns, ticks and messages. Appends in flight still become durable. */
@@ -458,7 +458,7 @@ export class Driver {
   #setSoftState(state: SoftState): void {
     const previous = this.#softState;
     this.#softState = state;
-    if (state.leader !== NONE) this.#outbox.silenceFor(0);
+    if (state.leader !== NONE) this.#sender.silenceFor(0);
     if (state.leader !== previous.leader && previous.leader !== NONE) this.#options.reads.leaderChanged();
     this.#options.onSoftState(state, previous);
   }
@@ -560,7 +560,7 @@ export class Driver {
   #send(messages: readonly Message[], failpointName: string): void {
     if (messages.length === 0) return;
     this.#options.failpoint(failpointName);
-    for (const message of messages) this.#outbox.send(message);
+    for (const message of messages) this.#sender.send(message);
   }
 
   #receive(from: NodeId, bytes: Uint8Array): void {
@@ -647,7 +647,7 @@ export class Driver {
   #onTick({ nowMs, isSkipped, isLate }: Tick): void {
     try {
       if (!isSkipped && !this.#options.formation?.isForming) this.#options.node.tick();
-      this.#outbox.tick();
+      this.#sender.tick();
       if (isLate && this.role === 'leader') this.#lateHeartbeatsTotal++;
       // Not at once, or a link that is down would swallow one window after another.
       if (this.#hasLostToLeader) this.#options.proposals.forgetInFlight();

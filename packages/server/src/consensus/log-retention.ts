@@ -8,9 +8,9 @@
 
 import type { ConfState } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
+import { walDirectoryOf } from '../data-folder/data-folder.ts';
+import type { Failpoint } from '../failures/failpoints.ts';
 import type { ConfHistory } from '../membership/conf-history.ts';
-import { walDirectoryOf } from '../runtime/data-folder.ts';
-import type { Failpoint } from '../runtime/failpoints.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Driver } from './driver.ts';
 import type { ConsensusHost } from './host.ts';

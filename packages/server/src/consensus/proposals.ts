@@ -10,7 +10,7 @@
 import { isSameEntry } from '../apply/entry-codec.ts';
 import type { Outcome } from '../apply/results.ts';
 import { type Cancellable, DomainError } from '../errors.ts';
-import type { WriteTimeline } from '../runtime/timeline.ts';
+import type { WriteTimeline } from '../telemetry/timeline.ts';
 import { SequenceMap } from './sequence-map.ts';
 
 export type ProposalDone = (error: Error | null, outcome: Outcome | null) => void;

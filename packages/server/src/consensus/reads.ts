@@ -12,7 +12,7 @@
 import { turnMsOf } from '@quorate/runtime';
 import type { Env } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
-import type { ReadTimeline } from '../runtime/timeline.ts';
+import type { ReadTimeline } from '../telemetry/timeline.ts';
 import { RoundPacer } from './round-pacer.ts';
 
 interface Read extends ReadTimeline {

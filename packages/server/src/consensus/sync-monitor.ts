@@ -1,6 +1,6 @@
 /** What the durations of the WAL's syncs say about its disk. Times are on `Env.monotonicMs`. */
 import type { Logger } from '../env.ts';
-import { exponentialBuckets, Histogram } from '../runtime/histogram.ts';
+import { exponentialBuckets, Histogram } from '../telemetry/histogram.ts';
 import { RecentMinimum } from './recent-minimum.ts';
 
 /** A disk that has taken this long for a sync is expected to do so again, for that long. */

@@ -4,7 +4,7 @@
  */
 import { type CallContext, type Handler, type HandlerTable, Status } from '@quorate/grpc-server';
 import { AlarmRequest, AlarmRequest_AlarmAction, TxnRequest } from '@quorate/proto';
-import { parseOrigin } from '../runtime/browser-access.ts';
+import { parseOrigin } from '../config/browser-access.ts';
 
 const REFUSAL = 'the console is read-only: this member runs with --console read-only';
 

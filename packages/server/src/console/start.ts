@@ -4,12 +4,12 @@
  */
 import type { HandlerTable } from '@quorate/grpc-server';
 import type { FastifyPluginAsync } from 'fastify';
+import { parseOrigin } from '../config/browser-access.ts';
 import type { ServerConfig } from '../config/config.ts';
 import type { Env } from '../env.ts';
 import type { Feature } from '../http/feature.ts';
 import { ignoreBodies, sendText } from '../http/routes/replies.ts';
 import type { ServedMember } from '../member/views.ts';
-import { parseOrigin } from '../runtime/browser-access.ts';
 import { readOnlyForPages } from './read-only.ts';
 
 const PATH = '/console';

@@ -13,8 +13,8 @@ import {
   services,
 } from '@quorate/proto';
 import { type Access, ROOT } from '../auth/access.ts';
-import { printable } from '../runtime/printable.ts';
-import { redactUrls } from '../runtime/redact.ts';
+import { printable } from '../logging/printable.ts';
+import { redactUrls } from '../logging/redact.ts';
 import type { BegunCall, EndedCall } from '../services/activity/observed-calls.ts';
 
 type Fields = Record<string, unknown>;

@@ -3,9 +3,9 @@
  * room or no disk are counted, and the next one that is written says how many are missing.
  */
 import type { Reservation } from '@quorate/runtime';
+import { printable } from '../logging/printable.ts';
+import { ThrottledLog } from '../logging/throttled-log.ts';
 import type { ServedMember } from '../member/views.ts';
-import { printable } from '../runtime/printable.ts';
-import { ThrottledLog } from '../runtime/throttled-log.ts';
 import type { BegunCall, CallObserver, EndedCall } from '../services/activity/observed-calls.ts';
 import { isDenial, kindOf, outcomeOf, subjectOf } from './audit-line.ts';
 

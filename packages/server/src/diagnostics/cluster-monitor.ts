@@ -3,7 +3,7 @@
 import type { Timer } from '../env.ts';
 import type { MeasuredMember } from '../member/views.ts';
 import { formatId } from '../membership/ids.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 
 /** The response is the wall clock in milliseconds, as a big-endian double. */
 const CLOCK_METHOD = 'clock';

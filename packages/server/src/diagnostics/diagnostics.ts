@@ -3,8 +3,8 @@
 import type { ServerConfig } from '../config/config.ts';
 import { FEATURE_GATES, type GateName } from '../config/feature-gates.ts';
 import type { MeasuredMember } from '../member/views.ts';
-import type { MetricsSource } from '../runtime/metrics-source.ts';
 import type { Services } from '../services/services.ts';
+import type { MetricsSource } from '../telemetry/metrics-source.ts';
 import { AuditLog } from './audit-log.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { RequestMonitor } from './request-monitor.ts';

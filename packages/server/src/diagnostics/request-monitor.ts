@@ -5,13 +5,13 @@ import { grpcStatusName } from '@quorate/proto';
 import { accessOfOperation } from '../apply/access.ts';
 import { decodeEntry } from '../apply/entry-codec.ts';
 import { firstKey } from '../auth/access.ts';
+import { printable } from '../logging/printable.ts';
+import { ThrottledLog } from '../logging/throttled-log.ts';
+import { prefixOf } from '../member/key-folders.ts';
 import type { MeasuredMember } from '../member/views.ts';
-import { prefixOf } from '../runtime/folders.ts';
-import { exponentialBuckets, Histogram, OutcomeHistograms } from '../runtime/histogram.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
-import { printable } from '../runtime/printable.ts';
-import { ThrottledLog } from '../runtime/throttled-log.ts';
-import { STEP_HINTS, stepsOf, type Timeline } from '../runtime/timeline.ts';
+import { exponentialBuckets, Histogram, OutcomeHistograms } from '../telemetry/histogram.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
+import { STEP_HINTS, stepsOf, type Timeline } from '../telemetry/timeline.ts';
 import type { Tracing } from './tracing.ts';
 
 /** These wait for other clients or for a time, so a long duration says nothing about the member. */

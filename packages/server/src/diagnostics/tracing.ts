@@ -18,7 +18,7 @@ import { W3CTraceContextPropagator } from '@opentelemetry/core';
 import { type CallContext, type Metadata, Status } from '@quorate/grpc-server';
 import { grpcStatusName } from '@quorate/proto';
 import type { Env } from '../env.ts';
-import type { Step } from '../runtime/timeline.ts';
+import type { Step } from '../telemetry/timeline.ts';
 
 /** Under overload every request is slow, and tracing each would make it worse. */
 const MAX_SLOW_TRACES_PER_SEC = 100;

@@ -3,7 +3,7 @@
  * its own, such as timers and listeners, ends with the member.
  */
 import type { FastifyPluginAsync } from 'fastify';
-import type { MetricsSource } from '../runtime/metrics-source.ts';
+import type { MetricsSource } from '../telemetry/metrics-source.ts';
 
 export interface Feature {
   readonly routes?: FeatureRoutes;

@@ -19,12 +19,12 @@ import {
   nodeHttpHandOver,
 } from '@quorate/grpc-server';
 import { WorkQueue } from '@quorate/runtime';
+import type { AccessRules } from '../config/browser-access.ts';
+import { STORE_FOLDER, walDirectoryOf } from '../data-folder/data-folder.ts';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import { yieldToEventLoop } from '../env.ts';
 import type { MeasuredMember } from '../member/views.ts';
-import type { AccessRules } from '../runtime/browser-access.ts';
-import { STORE_FOLDER, walDirectoryOf } from '../runtime/data-folder.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import type { HttpApp } from './app.ts';
 import type { FeatureRoutes } from './feature.ts';
 import { CallMetrics } from './metrics/calls.ts';

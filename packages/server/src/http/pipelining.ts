@@ -22,7 +22,7 @@ const DISCARD_TIMEOUT_MS = 30_000;
 const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
 /** A socket holds its pipeline under this key. In a `WeakMap`, closed ones would outlive every scavenge. */
 const PIPELINE = Symbol('pipeline');
-type PipelinedSocket = Socket & { [PIPELINE]?: Pipeline };
+type PipelinedSocket = Socket & { [PIPELINE]?: UnansweredRequests };
 
 /**
  * Calls `serve` when the earlier requests of the connection have been answered, or never if it ends first.
@@ -69,14 +69,14 @@ export function pipelinedResponses(env: Env, requestTimeoutMs: number): typeof S
     constructor(...parameters: [request: Request]) {
       super(...parameters);
       const socket: PipelinedSocket = this.req.socket;
-      socket[PIPELINE] ??= new Pipeline(socket, env, requestTimeoutMs + UNREAD_GRACE_MS);
+      socket[PIPELINE] ??= new UnansweredRequests(socket, env, requestTimeoutMs + UNREAD_GRACE_MS);
       socket[PIPELINE].add(this);
     }
   };
 }
 
 /** The unanswered requests of one connection. */
-class Pipeline {
+class UnansweredRequests {
   readonly #socket: Socket;
   readonly #env: Env;
   readonly #maxUnreadMs: number;

@@ -5,7 +5,7 @@
  */
 
 import { freeBuffer } from '@quorate/mvcc';
-import { assert } from '../runtime/assert.ts';
+import { assert } from '../failures/assert.ts';
 import { ascendingOrder } from './ascending-order.ts';
 import type { LeaseRecord } from './lease.ts';
 

@@ -7,7 +7,7 @@
  * Older rows lack the grant index, which then reads as 0. Lease 0x10 of one minute, granted by entry 9:
  *   0000000000000010 -> 000000000000003c 0000000000000000 0000000000000009
  */
-import { assert } from '../runtime/assert.ts';
+import { assert } from '../failures/assert.ts';
 
 /** The replicated part of a lease. */
 export interface LeaseRecord {

@@ -12,7 +12,7 @@ import { limits } from '@quorate/proto';
 import type { LeaseCheckpoints } from '../config/member-config.ts';
 import type { Env } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
-import { assert } from '../runtime/assert.ts';
+import { assert } from '../failures/assert.ts';
 import { CHECKPOINT_LIMITS, type Checkpoint, type CheckpointLimits, Checkpoints } from './checkpoints.ts';
 import { EXPIRY_LIMITS, Expiry, type ExpiryLimits } from './expiry.ts';
 import { LEASES_TABLE, leaseKey, leaseRow, readLease } from './lease.ts';

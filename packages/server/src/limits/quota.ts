@@ -20,7 +20,7 @@ interface Span {
   bytes: number;
 }
 
-export class Quota {
+export class PrefixQuota {
   readonly prefix: Uint8Array;
   /** The key of its row. */
   readonly key: Uint8Array;
@@ -31,7 +31,7 @@ export class Quota {
   /** The first key that has not been counted yet, or null once all have been. */
   cursor: Uint8Array | null;
   /** The quota with the longest prefix that encloses this one. */
-  parent: Quota | null = null;
+  parent: PrefixQuota | null = null;
   /** In order of revision. */
   #spans: Span[] = [];
 
@@ -43,14 +43,18 @@ export class Quota {
   }
 
   /** @throws RangeError if the row is malformed */
-  static fromRow(key: Uint8Array, row: Uint8Array): Quota {
+  static fromRow(key: Uint8Array, row: Uint8Array): PrefixQuota {
     const view = new DataView(row.buffer, row.byteOffset, row.length);
     let at = 0;
     const next = (): number => {
       at += 8;
       return view.getFloat64(at - 8);
     };
-    const quota = new Quota(key.subarray(1), { maxKeys: next(), maxBytes: next(), maxTotalBytes: next() });
+    const quota = new PrefixQuota(key.subarray(1), {
+      maxKeys: next(),
+      maxBytes: next(),
+      maxTotalBytes: next(),
+    });
     quota.keys = next();
     quota.bytes = next();
     for (let left = next(); left > 0; left--) quota.#spans.push({ revision: next(), bytes: next() });

@@ -18,7 +18,7 @@ import {
 } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { QuotaSetOperation } from './operations.ts';
-import { QUOTAS_TABLE, Quota } from './quota.ts';
+import { PrefixQuota, QUOTAS_TABLE } from './quota.ts';
 
 /** Every member must use the same number, as it decides which writes are refused during a count. */
 const KEYS_PER_COUNT = 2_048;
@@ -38,9 +38,9 @@ type QuotaStore = Pick<Store, 'scanMeta' | 'compactRevision'>;
 export class Quotas implements KeyMeter {
   readonly #store: QuotaStore;
   /** In order of prefix. */
-  #all: Quota[] = [];
-  #uncounted: Quota | null = null;
-  readonly #changes = new Map<Quota, Change>();
+  #all: PrefixQuota[] = [];
+  #uncounted: PrefixQuota | null = null;
+  readonly #changes = new Map<PrefixQuota, Change>();
 
   constructor(store: QuotaStore) {
     this.#store = store;
@@ -50,7 +50,7 @@ export class Quotas implements KeyMeter {
   /** Reads the table again after a snapshot has replaced the store. */
   reload(): void {
     this.#all = [];
-    this.#store.scanMeta(QUOTAS_TABLE, (key, row) => this.#all.push(Quota.fromRow(key, row)) > 0);
+    this.#store.scanMeta(QUOTAS_TABLE, (key, row) => this.#all.push(PrefixQuota.fromRow(key, row)) > 0);
     this.#link();
   }
 
@@ -59,18 +59,18 @@ export class Quotas implements KeyMeter {
     return this.#uncounted !== null;
   }
 
-  get(prefix: Uint8Array): Quota | null {
+  get(prefix: Uint8Array): PrefixQuota | null {
     const quota = this.#innermost(prefix);
     return quota?.prefix.length === prefix.length ? quota : null;
   }
 
   /** The quotas whose prefixes begin with `prefix`, in order. */
-  within(prefix: Uint8Array): Quota[] {
+  within(prefix: Uint8Array): PrefixQuota[] {
     return this.#all.filter((quota) => startsWith(quota.prefix, prefix));
   }
 
   *applySet(transaction: WriteTransaction, operation: QuotaSetOperation): Steps<void> {
-    const fresh = new Quota(operation.prefix, operation);
+    const fresh = new PrefixQuota(operation.prefix, operation);
     const quota = this.get(operation.prefix) ?? fresh;
     yield* countMore(transaction, quota);
     if (quota === fresh) this.#all.splice(this.#countUpTo(quota.prefix), 0, quota);
@@ -145,7 +145,7 @@ export class Quotas implements KeyMeter {
   }
 
   /** The quota with the longest prefix that `key` begins with. */
-  #innermost(key: Uint8Array): Quota | null {
+  #innermost(key: Uint8Array): PrefixQuota | null {
     const count = this.#countUpTo(key);
     return count === 0 ? null : enclosing(this.#all[count - 1]!, key);
   }
@@ -162,7 +162,7 @@ export class Quotas implements KeyMeter {
   }
 
   #link(): void {
-    let previous: Quota | null = null;
+    let previous: PrefixQuota | null = null;
     for (const quota of this.#all) {
       quota.parent = enclosing(previous, quota.prefix);
       previous = quota;
@@ -180,13 +180,13 @@ function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
 }
 
 /** Every quota that encloses a key also encloses the last one that sorts before that key. */
-function enclosing(last: Quota | null, key: Uint8Array): Quota | null {
+function enclosing(last: PrefixQuota | null, key: Uint8Array): PrefixQuota | null {
   let quota = last;
   while (quota !== null && !startsWith(key, quota.prefix)) quota = quota.parent;
   return quota;
 }
 
-function* countMore(transaction: WriteTransaction, quota: Quota): Steps<void> {
+function* countMore(transaction: WriteTransaction, quota: PrefixQuota): Steps<void> {
   if (quota.cursor === null) return;
   const counted = yield* transaction.measureInSteps(quota.cursor, prefixEnd(quota.prefix), KEYS_PER_COUNT);
   quota.keys += counted.keys;
@@ -195,7 +195,7 @@ function* countMore(transaction: WriteTransaction, quota: Quota): Steps<void> {
 }
 
 /** Names the bound that a write exceeds. A prefix that is above one may still shrink or stay as it is. */
-function excessOf(quota: Quota, change: Change, compactRevision: number): string | null {
+function excessOf(quota: PrefixQuota, change: Change, compactRevision: number): string | null {
   const { maxKeys, maxBytes, maxTotalBytes } = quota.bounds;
   const bytes = quota.bytes + change.bytes;
   if (maxKeys > 0 && change.keys > 0 && quota.keys + change.keys > maxKeys) return `${maxKeys} keys`;

@@ -7,7 +7,7 @@
 import type { Caller } from '../auth/access.ts';
 import type { Env, Timer } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
-import { ThrottledLog } from '../runtime/throttled-log.ts';
+import { ThrottledLog } from '../logging/throttled-log.ts';
 import type { UserBounds } from './operations.ts';
 import { limitText, type UserLimits } from './user-limits.ts';
 

@@ -7,9 +7,9 @@
 import type { Store, WriteTransaction } from '@quorate/mvcc';
 import type { Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
+import { Listeners } from '../concurrency/listeners.ts';
 import { DomainError } from '../errors.ts';
 import { leaseKey } from '../lease/lease.ts';
-import { Listeners } from '../runtime/listeners.ts';
 import type { UserBounds, UserLimitsOperation } from './operations.ts';
 
 /** From a user's name to its bounds as JSON. */

@@ -1,8 +1,8 @@
 /** Counts what the apply loop and the store do: operations, leases, written bytes and compactions. */
 import type { CompactionProgress, WriteCounts } from '@quorate/mvcc';
 import type { Operation } from '../apply/operations.ts';
-import { exponentialBuckets, Histogram, OutcomeHistograms } from '../runtime/histogram.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import { exponentialBuckets, Histogram, OutcomeHistograms } from '../telemetry/histogram.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 
 const APPLY_BUCKETS = exponentialBuckets(0.0001, 2, 20);
 /** etcd's names for operations, where they are not ours in PascalCase. */

@@ -8,13 +8,13 @@ import type { SnapshotMeta } from '@quorate/raft';
 import type { Alarm } from '../apply/alarms.ts';
 import type { Move } from '../apply/move.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
+import { Listeners } from '../concurrency/listeners.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Quotas } from '../limits/quotas.ts';
 import type { UserLimits } from '../limits/user-limits.ts';
 import { ConfHistory } from '../membership/conf-history.ts';
 import type { Feature } from '../membership/features.ts';
 import type { MemberInfo } from '../membership/members.ts';
-import { Listeners } from '../runtime/listeners.ts';
 import type { MemberResources } from './resources.ts';
 
 export class AppliedState {

@@ -3,8 +3,8 @@ import { accessOfOperation } from '../apply/access.ts';
 import type { Operation } from '../apply/operations.ts';
 import { type Caller, firstKey } from '../auth/access.ts';
 import type { ActingHost } from '../consensus/host.ts';
-import { prefixOf, SLASH } from '../runtime/folders.ts';
-import { printable } from '../runtime/printable.ts';
+import { printable } from '../logging/printable.ts';
+import { prefixOf, SLASH } from './key-folders.ts';
 import { type Space, SpaceFold } from './space.ts';
 
 const ALL_KEYS = { key: Uint8Array.of(0), end: Uint8Array.of(0) };

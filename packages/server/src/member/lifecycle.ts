@@ -11,9 +11,9 @@
 
 import type { Proposals } from '../consensus/proposals.ts';
 import { DomainError, type Done } from '../errors.ts';
+import { remedyFor } from '../failures/remedy.ts';
 import { StateDivergedError } from '../integrity/state-monitor.ts';
 import { MemberRemovedError } from '../membership/members.ts';
-import { remedyFor } from '../runtime/remedy.ts';
 import type { MemberResources } from './resources.ts';
 import type { ServedMember } from './views.ts';
 

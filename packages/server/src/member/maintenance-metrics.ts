@@ -1,6 +1,6 @@
 /** Durations of defragmentations and snapshot downloads, with etcd's buckets. */
 import type { Env } from '../env.ts';
-import { exponentialBuckets, Histogram } from '../runtime/histogram.ts';
+import { exponentialBuckets, Histogram } from '../telemetry/histogram.ts';
 
 export class MaintenanceMetrics {
   /** Defragmentations that succeeded. */

@@ -8,8 +8,8 @@
  * hand.
  */
 import { type Disk, DiskError } from '@quorate/wal';
+import { createEmptyFile, type DataFolder } from '../data-folder/data-folder.ts';
 import type { Env } from '../env.ts';
-import { createEmptyFile, type DataFolder } from '../runtime/data-folder.ts';
 
 const TAG = /^pair-[0-9a-f]{16}$/;
 

@@ -2,7 +2,7 @@
 import type { HistoryFold, RecordView } from '@quorate/mvcc';
 import { Origin } from '@quorate/proto';
 import { TIME_BYTES, userFieldBytes } from '../apply/stamp.ts';
-import { folderEnd } from '../runtime/folders.ts';
+import { folderEnd } from './key-folders.ts';
 
 /** Longer names are cut in the result. */
 export const MAX_NAME_BYTES = 1_024;

@@ -12,13 +12,13 @@ import type { Accounts } from '../config/accounts.ts';
 import type { ActingHost, ConsensusHost, MemberStatus } from '../consensus/host.ts';
 import type { PendingRevocations } from '../consensus/pending-revocations.ts';
 import type { ProposalDone } from '../consensus/proposals.ts';
+import type { TurnEnd } from '../consensus/turn-end.ts';
 import type { Cancellable } from '../errors.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Throttle } from '../limits/throttle.ts';
 import type { UserLimits } from '../limits/user-limits.ts';
-import type { Histogram } from '../runtime/histogram.ts';
-import type { Timeline } from '../runtime/timeline.ts';
-import type { TurnEnd } from '../runtime/turn-end.ts';
+import type { Histogram } from '../telemetry/histogram.ts';
+import type { Timeline } from '../telemetry/timeline.ts';
 import type { ActivityMetrics } from './activity-metrics.ts';
 
 /** The member as services and features see it. */

@@ -7,7 +7,7 @@ import type { Backend } from '@quorate/mvcc';
 import type { Disk } from '@quorate/wal';
 import type { ClusterWorld } from '../cluster/plan.ts';
 import type { ResolveSrv } from '../cluster/srv-discovery.ts';
-import type { Failpoint } from '../runtime/failpoints.ts';
+import type { Failpoint } from '../failures/failpoints.ts';
 import type { Network } from '../transport/network.ts';
 import type { NetworkOwner } from '../transport/owner.ts';
 

@@ -2,7 +2,7 @@
 
 import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
 import type { Operation } from '../apply/operations.ts';
-import { costBytes, Quota } from '../apply/quota.ts';
+import { costBytes, SpaceQuota } from '../apply/quota.ts';
 import type { Caller } from '../auth/access.ts';
 import type { Accounts } from '../config/accounts.ts';
 import { EXPIRY_LIMIT_FACTOR, MAX_APPLY_BACKLOG } from '../consensus/backlog.ts';
@@ -23,7 +23,7 @@ export class WriteAdmission {
   readonly #proposals: Proposals;
   readonly #alarms: Alarms;
   readonly #lifecycle: MemberLifecycle;
-  readonly #quota: Quota;
+  readonly #quota: SpaceQuota;
   readonly #warning: FullWarning;
   readonly #maxPendingBytes: number;
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
@@ -41,7 +41,7 @@ export class WriteAdmission {
     this.#alarms = alarms;
     this.#lifecycle = lifecycle;
     this.#warning = new FullWarning(member);
-    this.#quota = new Quota(limits.quotaBytes, () => store.sizes().totalBytes);
+    this.#quota = new SpaceQuota(limits.quotaBytes, () => store.sizes().totalBytes);
     this.#maxPendingBytes = memory.proposals.maxBytes;
     // Only the large writes of clients have reservations, and so owners.
     memory.proposals.include(() => Math.max(0, proposals.bytes - memory.proposals.reservedBytes));

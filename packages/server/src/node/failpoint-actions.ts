@@ -1,5 +1,5 @@
 /** What failpoints do to a real process. */
-import type { FailpointActions } from '../runtime/failpoints.ts';
+import type { FailpointActions } from '../failures/failpoints.ts';
 
 const cell = new Int32Array(new SharedArrayBuffer(4));
 

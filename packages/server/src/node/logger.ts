@@ -12,7 +12,7 @@ import { pino } from 'pino';
 import { ConfigError } from '../config/errors.ts';
 import { isLogFile, LOG_LEVELS, type LoggerOptions } from '../config/log.ts';
 import type { Logger, LogLevel } from '../env.ts';
-import { isSecretName, REDACTED, redactUrls } from '../runtime/redact.ts';
+import { isSecretName, REDACTED, redactUrls } from '../logging/redact.ts';
 import { LogFile } from './log-file.ts';
 import { LossyOutput } from './lossy-output.ts';
 

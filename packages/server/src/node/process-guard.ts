@@ -4,7 +4,7 @@
  */
 
 import type { Logger } from '../env.ts';
-import { remedyFor } from '../runtime/remedy.ts';
+import { remedyFor } from '../failures/remedy.ts';
 
 /**
  * @param onUncaught should abort the member and exit

@@ -8,7 +8,7 @@ import { checkTarget, type HealthRecord } from '@quorate/client/internal';
 import type { HealthCheck, Instance } from '@quorate/client/recipes';
 import { WorkQueue } from '@quorate/runtime';
 import type { Env, Timer } from '../env.ts';
-import type { Histogram } from '../runtime/histogram.ts';
+import type { Histogram } from '../telemetry/histogram.ts';
 
 /** Never rejects. @returns why the check failed, or null if it passed */
 export type Probe = (

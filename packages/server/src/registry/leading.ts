@@ -2,8 +2,8 @@
 import type { Kv } from '@quorate/client/internal';
 import type { Zone } from '../config/registry.ts';
 import type { ServedMember } from '../member/views.ts';
-import { exponentialBuckets, Histogram } from '../runtime/histogram.ts';
-import type { MetricsSource } from '../runtime/metrics-source.ts';
+import { exponentialBuckets, Histogram } from '../telemetry/histogram.ts';
+import type { MetricsSource } from '../telemetry/metrics-source.ts';
 import type { Probe } from './checks.ts';
 import { Reconciler } from './reconciler.ts';
 

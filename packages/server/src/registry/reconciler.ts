@@ -17,7 +17,7 @@ import type { EventBatch, KeyRecord, RangeOptions, RangeResult, Store } from '@q
 import { WorkQueue } from '@quorate/runtime';
 import type { Zone } from '../config/registry.ts';
 import { type Env, sleep, yieldToEventLoop } from '../env.ts';
-import type { Histogram } from '../runtime/histogram.ts';
+import type { Histogram } from '../telemetry/histogram.ts';
 import { Checks, type Probe } from './checks.ts';
 import { changesOf, ownerOf, readInstance } from './derived-records.ts';
 import { SKYDNS_PREFIX } from './skydns.ts';

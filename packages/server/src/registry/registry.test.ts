@@ -8,7 +8,7 @@ import { ROOT_ONLY, read, write } from '../auth/access.ts';
 import { isRegistryAccess } from '../auth/registry-caller.ts';
 import { loadConfig } from '../config/load.ts';
 import { parseCheckTarget } from '../config/registry.ts';
-import { Histogram } from '../runtime/histogram.ts';
+import { Histogram } from '../telemetry/histogram.ts';
 import { allowList } from './allow-list.ts';
 import { Checks, MAX_CONCURRENT_PROBES } from './checks.ts';
 import { DnsResponder } from './dns.ts';

@@ -3,7 +3,7 @@ import { Status, type UnaryCall } from '@quorate/grpc-server';
 import { type Init, type MethodDescriptor, services, type Quota as WireQuota } from '@quorate/proto';
 import { inByteOrder } from '../auth/auth-store.ts';
 import type { LimitOperation } from '../limits/operations.ts';
-import { MAX_PREFIX_BYTES, type Quota } from '../limits/quota.ts';
+import { MAX_PREFIX_BYTES, type PrefixQuota } from '../limits/quota.ts';
 import type { ServedMember } from '../member/views.ts';
 import { confirmReadFor } from './confirm-read.ts';
 import type { ResponseHeader } from './header.ts';
@@ -18,7 +18,7 @@ const BAD_BOUND = `a bound must be between 0 and ${Number.MAX_SAFE_INTEGER}`;
 export function limitHandlers(member: ServedMember, header: ResponseHeader): Route[] {
   const { store, quotas, userLimits } = member;
 
-  function describe(quota: Quota): Init<WireQuota> {
+  function describe(quota: PrefixQuota): Init<WireQuota> {
     const { prefix, bounds, keys, bytes, cursor } = quota;
     const historyBytes = quota.historyBytes(store.compactRevision);
     return { prefix, ...bounds, keys, liveBytes: bytes, historyBytes, counting: cursor !== null };

@@ -3,7 +3,7 @@
  * keeps. A file may therefore come back from etcd with other keys and leases than those buckets describe.
  */
 import type { StoreBuilder, StoreSnapshot } from '@quorate/mvcc';
-import { QUOTAS_TABLE, Quota } from '../limits/quota.ts';
+import { PrefixQuota, QUOTAS_TABLE } from '../limits/quota.ts';
 import { LEASE_OWNERS_TABLE, readBounds, USER_LIMITS_TABLE } from '../limits/user-limits.ts';
 import { Bucket, decodeCounter, encodeUint64, type Row } from './schema.ts';
 
@@ -37,7 +37,7 @@ export function copyLimits(file: Buckets, builder: StoreBuilder, revision: numbe
       isCurrent = decodeCounter(value) === revision;
       continue;
     }
-    const quota = Quota.fromRow(key, value);
+    const quota = PrefixQuota.fromRow(key, value);
     if (!isCurrent) quota.recount();
     builder.putMeta(QUOTAS_TABLE, quota.key, quota.row);
   }

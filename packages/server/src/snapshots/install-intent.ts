@@ -7,7 +7,7 @@
  * copied from elsewhere, and is refused (case 25).
  */
 import type { Disk } from '@quorate/wal';
-import { writeAtomically } from '../runtime/data-folder.ts';
+import { writeAtomically } from '../data-folder/data-folder.ts';
 
 export interface InstallIntent {
   readonly index: number;

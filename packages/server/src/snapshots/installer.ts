@@ -12,11 +12,11 @@
 import type { Store } from '@quorate/mvcc';
 import type { Message, Snapshot, SnapshotMeta } from '@quorate/raft';
 import type { Disk } from '@quorate/wal';
+import { Listeners } from '../concurrency/listeners.ts';
 import type { MemberConfig } from '../config/member-config.ts';
 import type { Env } from '../env.ts';
 import type { Done } from '../errors.ts';
-import type { Failpoint } from '../runtime/failpoints.ts';
-import { Listeners } from '../runtime/listeners.ts';
+import type { Failpoint } from '../failures/failpoints.ts';
 import type { Network } from '../transport/network.ts';
 import { clearIntent, writeIntent } from './install-intent.ts';
 import { type ReceivedSnapshot, SnapshotReceiver } from './receiver.ts';

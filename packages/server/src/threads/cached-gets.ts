@@ -11,11 +11,11 @@ import { RangeRequest, sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../apply/operations.ts';
 import { isFiltered } from '../apply/range.ts';
 import type { Env } from '../env.ts';
-import type { ReadTimeline } from '../runtime/timeline.ts';
 import { checkCall } from '../services/guard.ts';
 import { ResponseHeader } from '../services/header.ts';
 import { decodeRangeRequest } from '../services/kv/requests.ts';
 import { checkRange } from '../services/kv/validate.ts';
+import type { ReadTimeline } from '../telemetry/timeline.ts';
 import { type KeyCacheReader, MAX_KEY_BYTES } from './key-cache.ts';
 import {
   decodePermit,

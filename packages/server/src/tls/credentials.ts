@@ -8,8 +8,8 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import { type KeyPair, parseBundle, parseKeyPair } from '@quorate/proto/tls';
 import type { KeyPairFiles, TlsConfig } from '../config/tls.ts';
 import type { Env, Timer } from '../env.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
-import { ThrottledLog } from '../runtime/throttled-log.ts';
+import { ThrottledLog } from '../logging/throttled-log.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import { DAY_MS, EXPIRY_WARNING_MS, expiryMs } from './certificates.ts';
 import { parseCrl } from './crl.ts';
 import { Reloadable } from './reloadable.ts';

@@ -14,11 +14,11 @@ import { afterHandshake, defaultLimits, remoteAddressOf } from '@quorate/grpc-se
 import { coversHost } from '@quorate/proto/tls';
 import { WorkQueue } from '@quorate/runtime';
 import type { Disk } from '@quorate/wal';
+import { Listeners } from '../concurrency/listeners.ts';
 import type { TlsConfig } from '../config/tls.ts';
 import type { Env } from '../env.ts';
-import { Listeners } from '../runtime/listeners.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
-import { ThrottledLog } from '../runtime/throttled-log.ts';
+import { ThrottledLog } from '../logging/throttled-log.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import { StuckWrites } from '../unsafe/stuck-writes.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
 import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';

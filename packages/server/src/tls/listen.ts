@@ -8,9 +8,9 @@ import { dirname } from 'node:path';
 import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
-import { firstAddress } from '../runtime/first-address.ts';
-import { admitsPeer } from '../runtime/node/descriptor-reserve.ts';
 import type { TlsEndpoint } from './endpoint.ts';
+import { firstAddress } from './first-address.ts';
+import { admitsPeer } from './node/descriptor-reserve.ts';
 import { removeStaleSocket } from './socket-file.ts';
 
 /** What a listener accepts. */

@@ -3,7 +3,7 @@
  * `endpoint.ts`.
  */
 import type { TlsConfig, TlsScope } from '../config/tls.ts';
-import type { MetricsSource } from '../runtime/metrics-source.ts';
+import type { MetricsSource } from '../telemetry/metrics-source.ts';
 import type { TlsEndpoint, TlsEndpointOptions } from './endpoint.ts';
 
 export interface ServerTls extends MetricsSource {

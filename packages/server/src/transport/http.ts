@@ -1,8 +1,8 @@
 /** HTTP/1 on the peer port: `/version` and `/members`, in etcd's format. */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { Access } from '../config/browser-access.ts';
 import { formatId } from '../membership/ids.ts';
 import { etcdMemberJson } from '../membership/members.ts';
-import { Access } from '../runtime/browser-access.ts';
 import type { ClusterView } from './options.ts';
 
 const HEADERS_TIMEOUT_MS = 10_000;

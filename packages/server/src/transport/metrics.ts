@@ -1,6 +1,6 @@
 /** Per-peer network metrics, under etcd's names. */
 import { formatId } from '../membership/ids.ts';
-import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import type { PeerNetwork } from './peer-network.ts';
 import type { PeerTraffic, Transfers } from './traffic.ts';
 

@@ -13,10 +13,10 @@
  */
 import type { Server as HttpServer } from 'node:http';
 import { createGrpcServer, type GrpcServer, nodeHttpHandOver } from '@quorate/grpc-server';
+import { ThrottledLog } from '../logging/throttled-log.ts';
 import { FEATURE_LEVEL } from '../membership/features.ts';
 import { formatId } from '../membership/ids.ts';
 import type { MemberKey } from '../membership/member-key.ts';
-import { ThrottledLog } from '../runtime/throttled-log.ts';
 import { listenOn } from '../tls/listen.ts';
 import { PeerError } from './errors.ts';
 import { FRAME_HEADER_BYTES, messageBytes } from './frames.ts';

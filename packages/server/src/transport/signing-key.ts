@@ -1,8 +1,8 @@
 /** A member's Ed25519 key. Public keys and signatures are texts in base64url. */
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import type { Disk } from '@quorate/wal';
+import { DataFolderError, writeAtomically } from '../data-folder/data-folder.ts';
 import type { Env } from '../env.ts';
-import { DataFolderError, writeAtomically } from '../runtime/data-folder.ts';
 
 export const SECRET_BYTES = 32;
 const KEY_FILE = 'peer-key';

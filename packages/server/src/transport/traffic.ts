@@ -5,7 +5,7 @@
  * `sentBytes` is the other's `receivedBytes`. Round trips are measured on the control channel, which
  * elections depend on.
  */
-import { exponentialBuckets, Histogram } from '../runtime/histogram.ts';
+import { exponentialBuckets, Histogram } from '../telemetry/histogram.ts';
 
 /** The weight of a new round trip in the smoothed one, as in etcd and RFC 6298. */
 const SMOOTHING = 1 / 8;

@@ -10,8 +10,8 @@
  * Test: `http/metrics/registry.test.ts` fails if they have none.
  */
 import { Histogram, type HistogramConfiguration } from 'prom-client';
-import type { HistogramSnapshot } from '../runtime/histogram.ts';
-import type { Labels } from '../runtime/metrics-source.ts';
+import type { HistogramSnapshot } from '../telemetry/histogram.ts';
+import type { Labels } from '../telemetry/metrics-source.ts';
 
 interface Series {
   readonly labels: Labels;

@@ -2,8 +2,8 @@
 
 import type { ServerConfig } from '../config/config.ts';
 import { planThreads, type ThreadPlan, thisMachine } from '../config/thread-plan.ts';
+import { openDataFolder } from '../data-folder/data-folder.ts';
 import type { World } from '../member/world.ts';
-import { openDataFolder } from '../runtime/data-folder.ts';
 import type { SpareWorkers } from '../threads/spare-workers.ts';
 import { tryListening } from '../tls/listen.ts';
 import { openServerTls, type ServerTls } from '../tls/server-tls.ts';

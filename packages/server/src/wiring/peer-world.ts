@@ -2,11 +2,11 @@
 import { etcdApi } from '@quorate/proto';
 import type { ServerConfig } from '../config/config.ts';
 import { isSecure } from '../config/urls.ts';
+import { walDirectoryOf } from '../data-folder/data-folder.ts';
 import type { World } from '../member/world.ts';
-import { walDirectoryOf } from '../runtime/data-folder.ts';
-import { firstAddress } from '../runtime/first-address.ts';
-import type { MetricsSource } from '../runtime/metrics-source.ts';
+import type { MetricsSource } from '../telemetry/metrics-source.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
+import { firstAddress } from '../tls/first-address.ts';
 import { fetchCluster } from '../transport/fetch-cluster.ts';
 import { HostResolver } from '../transport/host-resolver.ts';
 import { peerMetrics } from '../transport/metrics.ts';

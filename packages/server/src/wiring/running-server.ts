@@ -16,11 +16,11 @@ import { ClientGate } from '../member/client-gate.ts';
 import { whenJoined } from '../member/joined.ts';
 import type { Member } from '../member/member.ts';
 import type { World } from '../member/world.ts';
-import type { DescriptorReserve } from '../runtime/node/descriptor-reserve.ts';
 import type { Services } from '../services/services.ts';
 import type { ThreadPool } from '../threads/thread-pool.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import { listenOn } from '../tls/listen.ts';
+import type { DescriptorReserve } from '../tls/node/descriptor-reserve.ts';
 
 export interface Server {
   readonly member: Member;

@@ -2,11 +2,11 @@
 
 import { freemem } from 'node:os';
 import type { ServerConfig } from '../config/config.ts';
+import { STORE_FOLDER } from '../data-folder/data-folder.ts';
 import type { HttpFront } from '../http/front.ts';
 import type { Member } from '../member/member.ts';
 import type { World } from '../member/world.ts';
 import { warmPageCache } from '../node/page-cache.ts';
-import { STORE_FOLDER } from '../runtime/data-folder.ts';
 
 /** From serving until what is loaded late is loaded. */
 const PREPARE_MS = 100;

@@ -8,8 +8,8 @@ import { PutRequest, services } from '@quorate/proto';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { METRICS } from '../../src/http/metrics/catalogue.ts';
 import { MetricsRegistry } from '../../src/http/metrics/registry.ts';
-import { Histogram } from '../../src/runtime/histogram.ts';
-import type { MetricsSource } from '../../src/runtime/metrics-source.ts';
+import { Histogram } from '../../src/telemetry/histogram.ts';
+import type { MetricsSource } from '../../src/telemetry/metrics-source.ts';
 import {
   ask,
   b64,

@@ -13,9 +13,9 @@ import { type Applied, Applier } from '../../src/apply/applier.ts';
 import type { Operation } from '../../src/apply/operations.ts';
 import { AuthStore } from '../../src/auth/auth-store.ts';
 import type { Env } from '../../src/env.ts';
+import type { Failpoint } from '../../src/failures/failpoints.ts';
 import { Lessor } from '../../src/lease/lessor.ts';
 import { Members } from '../../src/membership/members.ts';
-import type { Failpoint } from '../../src/runtime/failpoints.ts';
 
 export interface AppliedState {
   readonly env: SimEnv;

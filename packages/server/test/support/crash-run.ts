@@ -8,10 +8,10 @@ import { once } from 'node:events';
 import type { StoreEvent } from '@quorate/mvcc';
 import { boundCommand, spawnBound } from '@quorate/testing/child';
 import type { Logger } from '../../src/env.ts';
+import { NO_FAILPOINTS } from '../../src/failures/failpoints.ts';
 import type { Member } from '../../src/member/member.ts';
 import { startMember } from '../../src/member/start-member.ts';
 import { nodeWorld } from '../../src/node/world.ts';
-import { NO_FAILPOINTS } from '../../src/runtime/failpoints.ts';
 import { smallMember } from './small-member.ts';
 
 const HOST = new URL('./crash-host.ts', import.meta.url).pathname;

@@ -9,9 +9,9 @@ import type { Operation, PutOperation } from '../../src/apply/operations.ts';
 import type { Outcome } from '../../src/apply/results.ts';
 import type { MemberConfig } from '../../src/config/member-config.ts';
 import type { Env } from '../../src/env.ts';
+import { type Failpoint, NO_FAILPOINTS } from '../../src/failures/failpoints.ts';
 import type { Member } from '../../src/member/member.ts';
 import { startMember } from '../../src/member/start-member.ts';
-import { type Failpoint, NO_FAILPOINTS } from '../../src/runtime/failpoints.ts';
 import { NO_PEERS } from '../../src/transport/network.ts';
 import { smallMember } from './small-member.ts';
 

@@ -6,7 +6,7 @@ import { type Init, WatchRequest, WatchResponse } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
 import { type Accounts, openAccounts } from '../../src/config/accounts.ts';
 import type { MemberLimits } from '../../src/config/member-config.ts';
-import { TurnEnd } from '../../src/runtime/turn-end.ts';
+import { TurnEnd } from '../../src/consensus/turn-end.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
 import { createWatchService, type WatchService } from '../../src/services/watch/watch.ts';
 import { TestStreamCall } from './calls.ts';

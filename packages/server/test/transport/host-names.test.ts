@@ -1,7 +1,7 @@
 /** Peers that are dialled by name. */
 import { SimEnv } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { ThrottledLog } from '../../src/runtime/throttled-log.ts';
+import { ThrottledLog } from '../../src/logging/throttled-log.ts';
 import { fetchCluster } from '../../src/transport/fetch-cluster.ts';
 import { HostResolver } from '../../src/transport/host-resolver.ts';
 import { Link } from '../../src/transport/link.ts';

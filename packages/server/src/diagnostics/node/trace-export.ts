@@ -11,9 +11,9 @@ import {
 } from '@opentelemetry/sdk-trace';
 import type { TracingConfig } from '../../config/tracing.ts';
 import type { Env } from '../../env.ts';
+import { ThrottledLog } from '../../logging/throttled-log.ts';
 import { grpcRequest } from '../../node/grpc-request.ts';
-import type { MetricsSource } from '../../runtime/metrics-source.ts';
-import { ThrottledLog } from '../../runtime/throttled-log.ts';
+import type { MetricsSource } from '../../telemetry/metrics-source.ts';
 import { HostResolver } from '../../transport/host-resolver.ts';
 import { Tracing } from '../tracing.ts';
 

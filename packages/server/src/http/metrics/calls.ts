@@ -5,8 +5,8 @@
  */
 import type { CallContext, CallObserver, HandlerTable, Metadata, Status } from '@quorate/grpc-server';
 import { metadataKeys, methods, services } from '@quorate/proto';
-import { Histogram } from '../../runtime/histogram.ts';
-import type { Labels, MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
+import { Histogram } from '../../telemetry/histogram.ts';
+import type { Labels, MetricsSink, MetricsSource } from '../../telemetry/metrics-source.ts';
 
 const CODES = [
   'OK',

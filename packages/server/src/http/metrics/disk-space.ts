@@ -6,7 +6,7 @@
  */
 import { statfs } from 'node:fs/promises';
 import { type Env, sleep } from '../../env.ts';
-import type { MetricsSource } from '../../runtime/metrics-source.ts';
+import type { MetricsSource } from '../../telemetry/metrics-source.ts';
 
 const WAIT_MS = 100;
 

@@ -1,6 +1,6 @@
 /** The number of live keys. The first scrape counts them in slices; after that, writes update the count. */
 import type { MeasuredMember } from '../../member/views.ts';
-import type { MetricsSource } from '../../runtime/metrics-source.ts';
+import type { MetricsSource } from '../../telemetry/metrics-source.ts';
 
 const ALL_KEYS = { key: Uint8Array.of(0), end: Uint8Array.of(0), limit: 0, countOnly: true };
 

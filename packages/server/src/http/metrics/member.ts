@@ -4,7 +4,7 @@ import { AlarmType, enumName, etcdApi } from '@quorate/proto';
 import type { MeasuredMember } from '../../member/views.ts';
 import { FEATURE_LEVEL } from '../../membership/features.ts';
 import { formatId } from '../../membership/ids.ts';
-import type { MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
+import type { MetricsSink, MetricsSource } from '../../telemetry/metrics-source.ts';
 
 export function memberMetrics(member: MeasuredMember): MetricsSource {
   let leader = member.leader;

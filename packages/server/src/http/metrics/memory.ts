@@ -1,7 +1,7 @@
 /** Who holds how much memory. The totals of the process are in `process.ts`. */
 
 import type { MeasuredMember } from '../../member/views.ts';
-import type { MetricsSource } from '../../runtime/metrics-source.ts';
+import type { MetricsSource } from '../../telemetry/metrics-source.ts';
 
 export function memoryMetrics(member: MeasuredMember, limitBytes: number): MetricsSource {
   return {

@@ -1,8 +1,8 @@
 /** Process metrics. Those read from `/proc` exist only on Linux. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { mappedBytes } from '@quorate/mvcc';
-import type { MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
-import { probeDescriptors } from '../../runtime/node/descriptor-reserve.ts';
+import type { MetricsSink, MetricsSource } from '../../telemetry/metrics-source.ts';
+import { probeDescriptors } from '../../tls/node/descriptor-reserve.ts';
 
 /** @param startedMs wall clock when the process began */
 export function processMetrics(startedMs: number): MetricsSource {

@@ -1,8 +1,8 @@
 /** Counts the transport's refusals and logs each reason at most once a minute. */
 import type { Refusal, RefusalReason } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
-import type { MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
-import { ThrottledLog } from '../../runtime/throttled-log.ts';
+import { ThrottledLog } from '../../logging/throttled-log.ts';
+import type { MetricsSink, MetricsSource } from '../../telemetry/metrics-source.ts';
 
 const LOG_INTERVAL_MS = 60_000;
 

@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { MetricsSink } from '../../runtime/metrics-source.ts';
+import type { MetricsSink } from '../../telemetry/metrics-source.ts';
 import { MetricsRegistry } from './registry.ts';
 
 const env = { afterPoll: setImmediate, monotonicMs: () => 0 };

@@ -8,8 +8,8 @@
 import { type Steps, type TurnClock, WorkQueue } from '@quorate/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
 import { yieldToEventLoop } from '../../env.ts';
-import type { HistogramSnapshot } from '../../runtime/histogram.ts';
-import type { Labels, MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
+import type { HistogramSnapshot } from '../../telemetry/histogram.ts';
+import type { Labels, MetricsSink, MetricsSource } from '../../telemetry/metrics-source.ts';
 import { CountedHistogram } from '../../unsafe/counted-histogram.ts';
 import { METRICS } from './catalogue.ts';
 import { gzipInSteps } from './gzip.ts';

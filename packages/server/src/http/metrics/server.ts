@@ -1,7 +1,7 @@
 /** Metrics of the client transport, watches and maintenance calls. */
 import type { GrpcServer } from '@quorate/grpc-server';
-import type { MetricsSource } from '../../runtime/metrics-source.ts';
 import type { Services } from '../../services/services.ts';
+import type { MetricsSource } from '../../telemetry/metrics-source.ts';
 
 export function trafficMetrics(transport: GrpcServer): MetricsSource {
   return {

@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import { Status } from '@quorate/grpc-server';
 import type { FastifyInstance, onRequestHookHandler } from 'fastify';
+import type { Access } from '../../config/browser-access.ts';
 import type { Env } from '../../env.ts';
-import type { Access } from '../../runtime/browser-access.ts';
 import { serveInTurn } from '../pipelining.ts';
 import { sendText } from './replies.ts';
 

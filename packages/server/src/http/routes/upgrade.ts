@@ -1,7 +1,7 @@
 /** Accepts WebSocket upgrades for the gateway's streams. Node does not pass these to Fastify's router. */
 import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { Access } from '../../runtime/browser-access.ts';
+import type { Access } from '../../config/browser-access.ts';
 import { currentResponse } from '../../unsafe/http-server.ts';
 import { normalizeUrl } from '../clean-path.ts';
 import { GATEWAY_ROUTES } from '../gateway/routes.ts';

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { hostPort } from '@quorate/client/recipes';
 import { GrpcClient, Status } from '@quorate/grpc-server';
 import { grpcStatusName, HealthCheckResponse_ServingStatus, services } from '@quorate/proto';
-import { whenDialAllowed } from '../../runtime/node/descriptor-reserve.ts';
+import { whenDialAllowed } from '../../tls/node/descriptor-reserve.ts';
 import type { AddressProbe } from '../allowed-probe.ts';
 
 const { Check } = services['grpc.health.v1.Health'];

@@ -4,7 +4,7 @@ import type { Init, TopResponse } from '@quorate/proto';
 import type { Steps } from '@quorate/runtime';
 import { hostOf } from '../../apply/stamp.ts';
 import { firstKey } from '../../auth/access.ts';
-import { prefixOf } from '../../runtime/folders.ts';
+import { prefixOf } from '../../member/key-folders.ts';
 import type { OpenWatches } from '../watch/watch-stream.ts';
 import type { Author, BegunCall, CallObserver, EndedCall, ObservedStream } from './observed-calls.ts';
 import { Counts, rowName, Tally } from './tally.ts';

@@ -1,5 +1,5 @@
 /** What the methods of Quorate's own service make of the numbers in their requests. */
-import { SLASH } from '../../runtime/folders.ts';
+import { SLASH } from '../../member/key-folders.ts';
 
 /** The most entries of a list. */
 const MAX_LIMIT = 1_000;

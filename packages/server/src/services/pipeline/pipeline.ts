@@ -15,22 +15,22 @@ import {
   type UnaryHandler,
 } from '@quorate/grpc-server';
 import { pipeline, RecordKind, readRecords } from '@quorate/proto';
-import { Outbox } from './outbox.ts';
+import { ReplyWriter } from './reply-writer.ts';
 
 /** The table for `createGrpcServer`, in the thread that has the connection. */
 export function withPipeline(handlers: HandlerTable): HandlerTable {
   const targets = pipeline.methods.map((path) => handlers.get(path) as UnaryHandler);
   return new Map(handlers).set(pipeline.path, {
     kind: 'stream',
-    open: (call) => new Pipeline(call, targets),
+    open: (call) => new PipelineStream(call, targets),
   });
 }
 
-class Pipeline implements StreamListener, NestedSink {
+class PipelineStream implements StreamListener, NestedSink {
   readonly #stream: StreamCall;
   readonly #targets: readonly UnaryHandler[];
   readonly #calls: NestedCalls;
-  readonly #outbox: Outbox;
+  readonly #replyWriter: ReplyWriter;
   /** That of the last call that was taken. */
   #lastId = 0;
   #phase: 'open' | 'closing' | 'ended' = 'open';
@@ -39,16 +39,16 @@ class Pipeline implements StreamListener, NestedSink {
     this.#stream = stream;
     this.#targets = targets;
     this.#calls = new NestedCalls(stream, this);
-    this.#outbox = new Outbox(stream, this.#calls, () => this.#endIfDone());
+    this.#replyWriter = new ReplyWriter(stream, this.#calls, () => this.#endIfDone());
     stream.onCancel(() => this.#release());
-    this.#outbox.add(RecordKind.READY, 0);
+    this.#replyWriter.add(RecordKind.READY, 0);
     if (this.#calls.isGoingAway) this.#close();
   }
 
   onMessage(message: Uint8Array): void {
     const isValid = message.length <= pipeline.maxMessageBytes && readRecords(message, this.#onRecord);
     if (!isValid) this.#reject();
-    this.#outbox.flush();
+    this.#replyWriter.flush();
   }
 
   onHalfClose(): void {
@@ -60,12 +60,12 @@ class Pipeline implements StreamListener, NestedSink {
   }
 
   reply(id: number, parts: readonly Uint8Array[], bytes: number, onSent: (() => void) | undefined): void {
-    this.#outbox.reply(id, parts, bytes, onSent);
+    this.#replyWriter.reply(id, parts, bytes, onSent);
   }
 
   fail(id: number, status: Status, message: string): void {
     const text = Buffer.from(message).subarray(0, pipeline.maxPayloadBytes);
-    this.#outbox.add(RecordKind.FAIL, id, status, [text], text.length);
+    this.#replyWriter.add(RecordKind.FAIL, id, status, [text], text.length);
   }
 
   readonly #onRecord = (
@@ -78,7 +78,7 @@ class Pipeline implements StreamListener, NestedSink {
     if (this.#phase === 'ended') return;
     if (kind === RecordKind.CANCEL) {
       this.#calls.cancel(id);
-      this.#outbox.drop(id);
+      this.#replyWriter.drop(id);
       return;
     }
     const handler = this.#targets[method];
@@ -99,7 +99,7 @@ class Pipeline implements StreamListener, NestedSink {
   #close(): void {
     if (this.#phase !== 'open') return;
     this.#phase = 'closing';
-    this.#outbox.add(RecordKind.CLOSING, this.#lastId);
+    this.#replyWriter.add(RecordKind.CLOSING, this.#lastId);
   }
 
   #endIfDone(): void {
@@ -116,6 +116,6 @@ class Pipeline implements StreamListener, NestedSink {
   #release(): void {
     this.#phase = 'ended';
     this.#calls.cancelAll();
-    this.#outbox.close();
+    this.#replyWriter.close();
   }
 }

@@ -6,8 +6,8 @@
 import type { StreamCall, StreamListener } from '@quorate/grpc-server';
 import { WatchHub, type WatchStats } from '@quorate/mvcc';
 import { COPIES_OF_RECORDS } from '../../apply/range.ts';
+import { ThrottledLog } from '../../logging/throttled-log.ts';
 import type { ServedMember } from '../../member/views.ts';
-import { ThrottledLog } from '../../runtime/throttled-log.ts';
 import type { ResponseHeader } from '../header.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';

@@ -3,9 +3,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { TxnOperation } from '../../apply/operations.ts';
 import { AUTH_KEY, textOf } from '../../apply/v2/layout.ts';
+import { Semaphore } from '../../concurrency/semaphore.ts';
 import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
-import { Semaphore } from '../../runtime/semaphore.ts';
 import { propose, storeOf } from '../member-calls.ts';
 import { type Accounts, decodeAccounts, encodeAccounts } from './accounts.ts';
 

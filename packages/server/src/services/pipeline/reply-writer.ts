@@ -14,7 +14,7 @@ interface LongReply {
   readonly onSent: (() => void) | undefined;
 }
 
-export class Outbox {
+export class ReplyWriter {
   readonly #stream: StreamCall;
   readonly #calls: Pick<NestedCalls, 'hold'>;
   readonly #onEmpty: () => void;

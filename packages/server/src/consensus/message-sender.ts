@@ -7,7 +7,7 @@ import type { MessageKind, Network } from '../transport/network.ts';
 /** Entries of this size go to the followers' sockets without a copy. */
 const SHARED_ENTRY_BYTES = 8 * 1024;
 
-export class Outbox {
+export class MessageSender {
   readonly #network: Network;
   readonly #snapshots: OutgoingSnapshots;
   readonly #env: Pick<Env, 'log'>;

@@ -4,9 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigError, findFlag, parseValue, UsageError } from '@quorate/server';
 import type { PemPair } from '@quorate/server/pki';
-import type { Flags, SetupFolder } from './folder.ts';
-import { numberOf, PORTS, parse, text, type Values } from './options.ts';
-import { type PodSet, preparePod, resize } from './pod.ts';
+import type { Flags, SetupFolder } from '../folder.ts';
+import { numberOf, PORTS, parse, text, type Values } from '../options.ts';
+import type { PodSet } from './pod-set.ts';
+import { preparePod } from './prepare.ts';
+import { resize } from './resize.ts';
 
 const LIST = { type: 'string', multiple: true, default: [] as string[] } as const;
 const SET = { ...PORTS, hosts: text(''), replicas: text(), 'authority-dir': text('') };
