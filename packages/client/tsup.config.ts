@@ -5,7 +5,7 @@ export default packageBuild({
     'src/index.ts',
     'src/core.ts',
     'src/web.ts',
-    'src/borrowed-require.ts',
+    'src/unsafe/borrowed-require.ts',
     'src/recipes/index.ts',
     'src/internal.ts',
     'src/tools/index.ts',

@@ -1,17 +1,11 @@
 /** What every entry point of the client exports, whatever its transport. */
 
-export type { Access, Auth, AuthStatus, Permission, Role, User } from './auth.ts';
-export { type Bytes, toBytes, toText } from './bytes.ts';
-export type { CallEnd, CallHook, CallStart } from './call-hook.ts';
-export type { Cluster, Member } from './cluster.ts';
-export type { Codec, Collection, CollectionOptions, CollectionWatch, Item, Schema } from './collection.ts';
-export { campaign, Leadership, leader, observe } from './concurrency/election.ts';
-export { LeaseSession, type LeaseSessionOptions, openLeaseSession } from './concurrency/lease-session.ts';
-export { HeldLock, lock, tryLock } from './concurrency/lock.ts';
-export type { HoldOptions, LeaderOptions, LeaderScope, LockScope } from './concurrency/scopes.ts';
-export { QueueEntry } from './concurrency/wait-queue.ts';
-export type { Client, ConnectTarget } from './connect.ts';
-export type { ConnectionState, EndpointState } from './endpoints.ts';
+export type { Access, Auth, AuthStatus, Permission, Role, User } from './admin/auth.ts';
+export type { Cluster, Member } from './admin/cluster.ts';
+export type { Quota, QuotaBounds, Quotas, UserBounds, UserLimit, UserLimits } from './admin/limits.ts';
+export type { Alarm, AlarmKind, HashKv, Maintenance, SnapshotPart, Status } from './admin/maintenance.ts';
+export { type Bytes, toBytes, toText } from './base/bytes.ts';
+export type { CallEnd, CallHook, CallStart } from './base/call-hook.ts';
 export {
   ClientError,
   type ClientErrorCode,
@@ -20,21 +14,7 @@ export {
   type LocalCode,
   type ValueIssue,
   WatchCanceledError,
-} from './errors.ts';
-export type { Child, ChildrenOptions } from './inspect/children.ts';
-export type { History, HistoryOptions, KeyVersion, Origin, VersionsOptions } from './inspect/history.ts';
-export type { Inspect } from './inspect/inspect.ts';
-export type { SearchMatch, SearchOptions, SearchResult } from './inspect/search.ts';
-export { isUnsupported } from './inspect/service.ts';
-export type { Activity, Top, TopOptions } from './inspect/top.ts';
-export type { Space, Usage, UsageOptions } from './inspect/usage.ts';
-export type { KeepAlive, KeepAliveOptions, Renewal } from './keep-alive.ts';
-export type { Kv, TtlOptions } from './kv.ts';
-export type { LeaseGrant, LeaseInfo, Leases } from './lease.ts';
-export type { Quota, QuotaBounds, Quotas, UserBounds, UserLimit, UserLimits } from './limits.ts';
-export type { Alarm, AlarmKind, HashKv, Maintenance, SnapshotPart, Status } from './maintenance.ts';
-export { type MirrorOptions, type MirrorStep, mirror } from './mirror.ts';
-export type { Namespace } from './namespace.ts';
+} from './base/errors.ts';
 export {
   type AbortOptions,
   type CallOptions,
@@ -42,7 +22,7 @@ export {
   type Credentials,
   defaults,
   type TlsOptions,
-} from './options.ts';
+} from './base/options.ts';
 export {
   allKeys,
   between,
@@ -52,8 +32,7 @@ export {
   oneKey,
   prefix,
   prefixEnd,
-} from './range.ts';
-export type { DeleteOptions, PutOptions, RangeOptions } from './request.ts';
+} from './base/range.ts';
 export type {
   DeleteResult,
   Header,
@@ -63,10 +42,38 @@ export type {
   PutResult,
   RangeResult,
   TxnResult,
-} from './response.ts';
-export type { CallKind } from './rpc-client.ts';
-export type { Lifetime, Transaction, TransactOptions } from './transact.ts';
-export type { ChannelState } from './transport.ts';
-export { type Comparison, compare, type Op, op, type Relation, type Txn, type TypedTxn } from './txn.ts';
-export type { Change, View } from './view.ts';
-export type { Watch, WatchBatch, WatchEvent, WatchOptions } from './watch.ts';
+} from './base/response.ts';
+export { campaign, Leadership, leader, observe } from './concurrency/election.ts';
+export { LeaseSession, type LeaseSessionOptions, openLeaseSession } from './concurrency/lease-session.ts';
+export { HeldLock, lock, tryLock } from './concurrency/lock.ts';
+export type { HoldOptions, LeaderOptions, LeaderScope, LockScope } from './concurrency/scopes.ts';
+export { QueueEntry } from './concurrency/wait-queue.ts';
+export type { Client, ConnectTarget } from './connect.ts';
+export type {
+  Codec,
+  Collection,
+  CollectionOptions,
+  CollectionWatch,
+  Item,
+  Schema,
+} from './data/collection.ts';
+export { type MirrorOptions, type MirrorStep, mirror } from './data/mirror.ts';
+export type { Lifetime, Transaction, TransactOptions } from './data/transact.ts';
+export type { Change, View } from './data/view.ts';
+export type { Child, ChildrenOptions } from './inspect/children.ts';
+export type { History, HistoryOptions, KeyVersion, Origin, VersionsOptions } from './inspect/history.ts';
+export type { Inspect } from './inspect/inspect.ts';
+export type { SearchMatch, SearchOptions, SearchResult } from './inspect/search.ts';
+export type { Activity, Top, TopOptions } from './inspect/top.ts';
+export type { Space, Usage, UsageOptions } from './inspect/usage.ts';
+export type { Kv, TtlOptions } from './kv/kv.ts';
+export type { DeleteOptions, PutOptions, RangeOptions } from './kv/request.ts';
+export { type Comparison, compare, type Op, op, type Relation, type Txn, type TypedTxn } from './kv/txn.ts';
+export type { KeepAlive, KeepAliveOptions, Renewal } from './lease/keep-alive.ts';
+export type { LeaseGrant, LeaseInfo, Leases } from './lease/lease.ts';
+export type { Namespace } from './namespace.ts';
+export type { ConnectionState, EndpointState } from './rpc/endpoints.ts';
+export { isUnsupported } from './rpc/own-service.ts';
+export type { CallKind } from './rpc/rpc-client.ts';
+export type { ChannelState } from './rpc/transport.ts';
+export type { Watch, WatchBatch, WatchEvent, WatchOptions } from './watch/watch.ts';

@@ -1,24 +1,24 @@
 /** The client: one object with the services on it. */
 import type { Init, ServerStreamingMethod, UnaryMethod } from '@quorate/proto';
-import { Auth } from './auth.ts';
-import { checkOptions } from './check-options.ts';
-import { Cluster } from './cluster.ts';
-import type { ConnectionState } from './endpoints.ts';
-import { WatchCanceledError } from './errors.ts';
+import { Auth } from './admin/auth.ts';
+import { Cluster } from './admin/cluster.ts';
+import { Quotas, UserLimits } from './admin/limits.ts';
+import { Maintenance } from './admin/maintenance.ts';
+import { followMembers } from './admin/member-follower.ts';
+import { checkOptions } from './base/check-options.ts';
+import { WatchCanceledError } from './base/errors.ts';
+import { type CallOptions, type ConnectOptions, callOptions, resolveOptions } from './base/options.ts';
+import type { KeySelector } from './base/range.ts';
 import { Inspect } from './inspect/inspect.ts';
-import { Kv } from './kv.ts';
-import { Leases } from './lease.ts';
-import { Quotas, UserLimits } from './limits.ts';
-import { Maintenance } from './maintenance.ts';
-import { followMembers } from './member-follower.ts';
+import { Kv } from './kv/kv.ts';
+import { Leases } from './lease/lease.ts';
 import { Namespace } from './namespace.ts';
-import { type CallOptions, type ConnectOptions, callOptions, resolveOptions } from './options.ts';
-import type { KeySelector } from './range.ts';
-import { type CallKind, MAX_TIMER_MS, RpcClient } from './rpc-client.ts';
-import { readStream } from './server-stream.ts';
-import type { Transport } from './transport.ts';
-import { WATCH_RULES, type Watch, type WatchOptions } from './watch.ts';
-import { WatchHub } from './watch-hub.ts';
+import type { ConnectionState } from './rpc/endpoints.ts';
+import { type CallKind, MAX_TIMER_MS, RpcClient } from './rpc/rpc-client.ts';
+import { readStream } from './rpc/server-stream.ts';
+import type { Transport } from './rpc/transport.ts';
+import { WATCH_RULES, type Watch, type WatchOptions } from './watch/watch.ts';
+import { WatchHub } from './watch/watch-hub.ts';
 
 /** The connections to one cluster. It is also the `Namespace` of all keys. */
 export class Client extends Namespace implements AsyncDisposable {

@@ -1,7 +1,8 @@
 /** @quorate/client: a typed client for etcd-compatible servers. */
-import { returnRequire } from './borrowed-require.ts';
+
 import { type Client, type ConnectTarget, connectWith } from './connect.ts';
 import { grpcTransport } from './grpc/channel.ts';
+import { returnRequire } from './unsafe/borrowed-require.ts';
 
 export * from './api.ts';
 

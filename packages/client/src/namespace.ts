@@ -1,7 +1,9 @@
 /** What a client and its namespaces have in common: keys, leases, watches, and what is built on them. */
 import { EMPTY_BYTES } from '@quorate/proto';
-import { type Bytes, concatBytes, toBytes } from './bytes.ts';
-import { Collection, type CollectionOptions } from './collection.ts';
+import { type Bytes, concatBytes, toBytes } from './base/bytes.ts';
+import type { AbortOptions } from './base/options.ts';
+import { printable } from './base/printable.ts';
+import { type KeySelector, toRange } from './base/range.ts';
 import {
   type HoldOptions,
   type LeaderOptions,
@@ -10,16 +12,14 @@ import {
   whileLeader,
   withLock,
 } from './concurrency/scopes.ts';
-import { KeyPrefix } from './key-prefix.ts';
-import { Kv } from './kv.ts';
-import type { Leases } from './lease.ts';
-import type { AbortOptions } from './options.ts';
-import { printable } from './printable.ts';
-import { type KeySelector, toRange } from './range.ts';
-import type { RpcClient } from './rpc-client.ts';
-import { type Transaction, type TransactOptions, transact } from './transact.ts';
-import { openView, type View } from './view.ts';
-import type { Watch, WatchOptions } from './watch.ts';
+import { Collection, type CollectionOptions } from './data/collection.ts';
+import { type Transaction, type TransactOptions, transact } from './data/transact.ts';
+import { openView, type View } from './data/view.ts';
+import { KeyPrefix } from './kv/key-prefix.ts';
+import { Kv } from './kv/kv.ts';
+import type { Leases } from './lease/lease.ts';
+import type { RpcClient } from './rpc/rpc-client.ts';
+import type { Watch, WatchOptions } from './watch/watch.ts';
 
 /** The keys under a prefix, named without it. A `Client` is the namespace of all keys. */
 export abstract class Namespace {

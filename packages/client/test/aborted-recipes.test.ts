@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { fromStatus } from '../src/errors.ts';
+import { fromStatus } from '../src/base/errors.ts';
 import {
   Barrier,
   Counter,

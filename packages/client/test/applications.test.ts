@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import { findEtcd, type ServerProcess, stablePorts, startEtcd, startQuorate } from '@quorate/testing';
 import * as v from 'valibot';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { localError } from '../src/errors.ts';
+import { localError } from '../src/base/errors.ts';
 import {
   allKeys,
   type Client,

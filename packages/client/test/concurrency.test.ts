@@ -2,7 +2,8 @@
 import { errorFacts, GrpcStatus } from '@quorate/proto';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { fromStatus, localError } from '../src/errors.ts';
+import { fromStatus, localError } from '../src/base/errors.ts';
+import { defaults } from '../src/base/options.ts';
 import {
   type Client,
   campaign,
@@ -16,9 +17,8 @@ import {
   prefix,
   tryLock,
 } from '../src/index.ts';
-import { defaults } from '../src/options.ts';
-import { Txn } from '../src/txn.ts';
-import { WatchState } from '../src/watch.ts';
+import { Txn } from '../src/kv/txn.ts';
+import { WatchState } from '../src/watch/watch.ts';
 
 const kinds = ['quorate', ...(findEtcd() === null ? [] : ['etcd'])];
 if (kinds.length === 1) console.warn('SKIPPED: etcd is not installed: locks are tested on our server alone');

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { fromStatus } from '../src/errors.ts';
-import { readWithLeader } from '../src/following.ts';
-import type { CallOptions } from '../src/options.ts';
+import { fromStatus } from '../src/base/errors.ts';
+import type { CallOptions } from '../src/base/options.ts';
+import { readWithLeader } from '../src/keyspace/following.ts';
 import { Barrier, type RecipeClient } from '../src/recipes/index.ts';
 
 const serverTimeout = fromStatus(4, 'context deadline exceeded');

@@ -2,11 +2,11 @@
  * Command descriptions. They are plain data, so that looking up a command and printing help load no
  * implementation.
  *
- * A new command: write `commands/NAME.ts`, add its description to `registry.ts`.
+ * A new command: write `commands/NAME.ts`, add its description to a file of `catalog/`.
  */
 
+import type { FlagSpecs, FlagValues } from './args/flags.ts';
 import type { Context } from './context.ts';
-import type { FlagSpecs, FlagValues } from './flags.ts';
 
 export interface CommandLine {
   readonly args: readonly string[];

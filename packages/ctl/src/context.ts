@@ -1,10 +1,10 @@
 /** The environment of a running command: global flags, standard streams, clients and output. */
 import { type Client, type ConnectOptions, type Credentials, connectWith } from '@quorate/client/core';
-import { readCredentials } from './credentials.ts';
+import type { FlagValues } from './args/flags.ts';
+import { readCredentials } from './connection/credentials.ts';
+import { readTlsFiles, withCertFile } from './connection/tls-files.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from './exit.ts';
-import type { FlagValues } from './flags.ts';
 import { checkFormat, type Report, render } from './output/report.ts';
-import { readTlsFiles, withCertFile } from './tls-files.ts';
 
 export interface Io {
   readonly stdin: NodeJS.ReadableStream;
@@ -50,7 +50,7 @@ export class Context {
     const domain = this.globals.string('discovery-srv');
     if (domain === '') this.endpointList = this.globals.list('endpoints').map((endpoint) => endpoint.trim());
     else {
-      const { discover } = await import('./discovery.ts');
+      const { discover } = await import('./connection/discovery.ts');
       this.endpointList = await discover(domain, {
         serviceName: this.globals.string('discovery-srv-name'),
         acceptInsecure: this.globals.bool('insecure-discovery'),
@@ -101,7 +101,7 @@ export class Context {
   ): Promise<Client> {
     const limits = this.limits();
     const connect = quick
-      ? connectWith.bind(null, (await import('./quick-transport.ts')).quickTransport)
+      ? connectWith.bind(null, (await import('./connection/quick-transport.ts')).quickTransport)
       : (await import('@quorate/client')).connect;
     try {
       const client = connect({ ...limits, ...options });

@@ -2,7 +2,7 @@
 import { getSystemErrorMessage } from 'node:util';
 import { ClientError } from '@quorate/client/core';
 import { type ErrorCode, errorCodes, errorFacts } from '@quorate/proto';
-import { quote } from './go-values.ts';
+import { quote } from './text/go-values.ts';
 
 export const ExitCode = {
   OK: 0,

@@ -2,9 +2,9 @@
 import type { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { callErrorText, ExitCode } from './exit.ts';
-import { rawArguments } from './raw-text.ts';
+import { standardOutput } from './io/standard-output.ts';
 import { run } from './run.ts';
-import { standardOutput } from './standard-output.ts';
+import { rawArguments } from './text/raw-text.ts';
 
 // Deprecation warnings about our dependencies are of no use to users.
 process.noDeprecation = true;

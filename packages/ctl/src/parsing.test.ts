@@ -1,18 +1,18 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { FlagError, type FlagSpecs, FlagValues, parseFlags } from './args/flags.ts';
+import { globalFlags, withEnvironment } from './args/globals.ts';
+import { entries } from './catalog/catalog.ts';
 import { findEntry, isGroup } from './command.ts';
 import { parseCompare, parseOperation } from './commands/txn-grammar.ts';
 import { parseRequest } from './commands/watch.ts';
 import { watchFlags } from './commands/watch-flags.ts';
 import { CommandError } from './exit.ts';
-import { FlagError, type FlagSpecs, FlagValues, parseFlags } from './flags.ts';
-import { globalFlags, withEnvironment } from './globals.ts';
-import { quote } from './go-values.ts';
 import { writeJson } from './output/json.ts';
 import { drawTable } from './output/table.ts';
-import { decodeRaw, encodeRaw } from './raw-text.ts';
-import { entries } from './registry.ts';
-import { splitWords } from './words.ts';
+import { quote } from './text/go-values.ts';
+import { decodeRaw, encodeRaw } from './text/raw-text.ts';
+import { splitWords } from './text/words.ts';
 
 const specs: FlagSpecs = {
   prefix: { type: 'bool', default: 'false', help: '' },

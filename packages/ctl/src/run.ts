@@ -4,17 +4,17 @@
  * Nothing here ends the process; `main.ts` does, and tests call `run` directly.
  */
 import { ClientError } from '@quorate/client/core';
+import { FlagError, type FlagSpecs, FlagValues, parseFlags } from './args/flags.ts';
+import { describeEnvironment, globalFlags, withEnvironment } from './args/globals.ts';
+import { entries, PROGRAM } from './catalog/catalog.ts';
+import { commandHelp, groupHelp, programHelp } from './catalog/help-text.ts';
 import { type Command, type CommandGroup, findEntry, isGroup } from './command.ts';
+import { connectionProblem } from './connection/reasons.ts';
 import { Context, type Io } from './context.ts';
 import { CommandError, callErrorText, ExitCode, systemErrorText } from './exit.ts';
-import { FlagError, type FlagSpecs, FlagValues, parseFlags } from './flags.ts';
-import { describeEnvironment, globalFlags, withEnvironment } from './globals.ts';
-import { quote } from './go-values.ts';
-import { commandHelp, groupHelp, programHelp } from './help.ts';
 import { painter } from './output/terminal.ts';
-import { connectionProblem } from './reasons.ts';
-import { entries, PROGRAM } from './registry.ts';
-import { similarNames } from './suggest.ts';
+import { quote } from './text/go-values.ts';
+import { similarNames } from './text/suggest.ts';
 
 const PROGRAM_FLAGS: FlagSpecs = { version: { type: 'bool', default: 'false', help: 'print the version' } };
 

@@ -10,8 +10,8 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { encodePem } from '@quorate/proto/tls';
 import { TestCertificate } from '@quorate/testing';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { readMetrics } from '../src/metrics.ts';
-import { readTlsFiles } from '../src/tls-files.ts';
+import { readMetrics } from '../src/connection/metrics.ts';
+import { readTlsFiles } from '../src/connection/tls-files.ts';
 import { ours } from './harness.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ctl-certificates-'));

@@ -3,12 +3,12 @@ import { Readable } from 'node:stream';
 import { connect, prefix } from '@quorate/client';
 import { findEtcd, type ServerProcess, startEtcd } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { FlagValues } from '../src/args/flags.ts';
+import { globalFlags } from '../src/args/globals.ts';
+import { checks } from '../src/catalog/concurrency.ts';
 import type { CommandLine } from '../src/command.ts';
 import { checkDataScale, checkPerf, evaluatePerf, latencyStats } from '../src/commands/check.ts';
 import { Context } from '../src/context.ts';
-import { FlagValues } from '../src/flags.ts';
-import { globalFlags } from '../src/globals.ts';
-import { checks } from '../src/registry-concurrency.ts';
 import { ours } from './harness.ts';
 
 const installed = findEtcd() !== null;

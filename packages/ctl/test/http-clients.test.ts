@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { readMetrics } from '../src/metrics.ts';
+import { readMetrics } from '../src/connection/metrics.ts';
 import { V2Client } from '../src/v2/client.ts';
 
 const SWITCH = 'HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: other\r\n\r\n';

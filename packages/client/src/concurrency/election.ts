@@ -3,14 +3,14 @@
  * Anyone can read the value that the leader proclaims.
  */
 import { errorFacts } from '@quorate/proto';
-import { type Bytes, copyBytes } from '../bytes.ts';
-import { checkOptions } from '../check-options.ts';
-import { ClientError } from '../errors.ts';
-import { eventsAfter, readWithLeader } from '../following.ts';
+import { type Bytes, copyBytes } from '../base/bytes.ts';
+import { checkOptions } from '../base/check-options.ts';
+import { ClientError } from '../base/errors.ts';
+import { ABORT_RULES, type AbortOptions, type CallOptions, callOptions } from '../base/options.ts';
+import type { KeyValue } from '../base/response.ts';
+import { eventsAfter, readWithLeader } from '../keyspace/following.ts';
+import { op } from '../kv/txn.ts';
 import type { Namespace } from '../namespace.ts';
-import { ABORT_RULES, type AbortOptions, type CallOptions, callOptions } from '../options.ts';
-import type { KeyValue } from '../response.ts';
-import { op } from '../txn.ts';
 import type { LeaseSession } from './lease-session.ts';
 import { QueueKeys } from './queue-keys.ts';
 import { QueueEntry, reachHead } from './wait-queue.ts';

@@ -2,11 +2,11 @@
  * A lease that is renewed automatically. Locks and leaderships are attached to it and are lost with it, which
  * aborts the session's `signal`.
  */
-import { checkOptions, is, type Rules } from '../check-options.ts';
-import { asClientError, type ClientError } from '../errors.ts';
-import type { KeepAlive, KeepAliveOptions } from '../keep-alive.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { asClientError, type ClientError } from '../base/errors.ts';
+import { printable } from '../base/printable.ts';
+import type { KeepAlive, KeepAliveOptions } from '../lease/keep-alive.ts';
 import type { Namespace } from '../namespace.ts';
-import { printable } from '../printable.ts';
 
 export interface LeaseSessionOptions {
   /** How long the lease outlives this program. Locks of a program that died are free after this time. */

@@ -13,9 +13,9 @@
  * lock. So writes are to be guarded, as above: the store then refuses those of the past. For other systems
  * `held.revision` is a fencing token: it is greater for every later holder.
  */
-import type { Bytes } from '../bytes.ts';
-import { checkOptions } from '../check-options.ts';
-import { ABORT_RULES, type AbortOptions } from '../options.ts';
+import type { Bytes } from '../base/bytes.ts';
+import { checkOptions } from '../base/check-options.ts';
+import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
 import type { LeaseSession } from './lease-session.ts';
 import { QueueEntry, reachHead } from './wait-queue.ts';
 

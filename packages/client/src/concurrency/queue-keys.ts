@@ -5,12 +5,12 @@
  * under the name are passed over.
  */
 import { isQueueKey } from '@quorate/proto';
-import { type Bytes, concatBytes, toBytes, toText } from '../bytes.ts';
+import { type Bytes, concatBytes, toBytes, toText } from '../base/bytes.ts';
+import type { CallOptions } from '../base/options.ts';
+import { between, type KeyRange } from '../base/range.ts';
+import type { KeyValue } from '../base/response.ts';
+import { isHistoryLost } from '../base/waiting.ts';
 import type { Namespace } from '../namespace.ts';
-import type { CallOptions } from '../options.ts';
-import { between, type KeyRange } from '../range.ts';
-import type { KeyValue } from '../response.ts';
-import { isHistoryLost } from '../waiting.ts';
 
 /** The values come too, since etcd 3.7 leaves out the leases if it is asked for keys only. */
 const SCAN_PAGE_KEYS = 256;

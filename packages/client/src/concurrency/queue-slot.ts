@@ -8,9 +8,9 @@
  * A write without an answer may land after the clean-up, and block the queue for as long as the session
  * lasts. So the clean-up is then repeated at growing intervals.
  */
-import { idOf } from '../bytes.ts';
-import { compare, op } from '../txn.ts';
-import { isOutage, throughOutages } from '../waiting.ts';
+import { idOf } from '../base/bytes.ts';
+import { isOutage, throughOutages } from '../base/waiting.ts';
+import { compare, op } from '../kv/txn.ts';
 import type { LeaseSession } from './lease-session.ts';
 
 const LATE_WRITE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000];

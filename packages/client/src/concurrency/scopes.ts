@@ -1,11 +1,11 @@
 /** `withLock` and `whileLeader`: a lock or leadership for the time of a function, on a session of its own. */
-import { type Bytes, copyBytes } from '../bytes.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
-import { localError } from '../errors.ts';
+import { type Bytes, copyBytes } from '../base/bytes.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { localError } from '../base/errors.ts';
+import { defaults } from '../base/options.ts';
+import { hasCode, isOutage, sleep, throughOutages, throwIfAborted, unlessAborted } from '../base/waiting.ts';
+import type { Comparison } from '../kv/txn.ts';
 import type { Namespace } from '../namespace.ts';
-import { defaults } from '../options.ts';
-import type { Comparison } from '../txn.ts';
-import { hasCode, isOutage, sleep, throughOutages, throwIfAborted, unlessAborted } from '../waiting.ts';
 import { campaign } from './election.ts';
 import { type LeaseSession, openLeaseSession } from './lease-session.ts';
 import { lock } from './lock.ts';

@@ -4,15 +4,15 @@
  * own.
  */
 import { errorFacts } from '@quorate/proto';
-import { type Bytes, concatBytes, idOf } from '../bytes.ts';
-import { ClientError, localError } from '../errors.ts';
-import { eventsAfter, readWithLeader } from '../following.ts';
-import { absolute } from '../key-prefix.ts';
-import type { CallOptions } from '../options.ts';
-import { printable } from '../printable.ts';
-import type { KeyValue } from '../response.ts';
-import { type Comparison, compare, op } from '../txn.ts';
-import { isOutage, throughOutages, throwIfAborted, unlessAborted } from '../waiting.ts';
+import { type Bytes, concatBytes, idOf } from '../base/bytes.ts';
+import { ClientError, localError } from '../base/errors.ts';
+import type { CallOptions } from '../base/options.ts';
+import { printable } from '../base/printable.ts';
+import type { KeyValue } from '../base/response.ts';
+import { isOutage, throughOutages, throwIfAborted, unlessAborted } from '../base/waiting.ts';
+import { eventsAfter, readWithLeader } from '../keyspace/following.ts';
+import { absolute } from '../kv/key-prefix.ts';
+import { type Comparison, compare, op } from '../kv/txn.ts';
 import type { LeaseSession } from './lease-session.ts';
 import { type Found, QueueKeys } from './queue-keys.ts';
 import { type QueueSlot, slotOf, type Ticket } from './queue-slot.ts';

@@ -1,5 +1,5 @@
-import type { ClientError } from '../errors.ts';
-import type { CallHead, Cancellable, Method, UnaryListener } from '../transport.ts';
+import type { ClientError } from '../base/errors.ts';
+import type { CallHead, Cancellable, Method, UnaryListener } from '../rpc/transport.ts';
 
 /** A unary call in a channel, whichever way it travels. Once it is over, it ignores what arrives. */
 export class ChannelCall implements Cancellable, UnaryListener {

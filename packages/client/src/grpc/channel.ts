@@ -8,8 +8,8 @@
  * 3. On a stream of its own. Lists and large requests always go this way.
  */
 import { limits, pipeline, RangeRequest, services } from '@quorate/proto';
-import { asClientError, type ClientError, connectionFailed, localError } from '../errors.ts';
-import type { Settings } from '../options.ts';
+import { asClientError, type ClientError, connectionFailed, localError } from '../base/errors.ts';
+import type { Settings } from '../base/options.ts';
 import type {
   CallHead,
   Cancellable,
@@ -20,7 +20,7 @@ import type {
   StreamListener,
   Transport,
   UnaryListener,
-} from '../transport.ts';
+} from '../rpc/transport.ts';
 import { ChannelCall } from './channel-call.ts';
 import { GrpcConnection } from './connection.ts';
 import { isMergeable, MergedGets } from './merged-gets.ts';

@@ -20,9 +20,9 @@ import {
 } from '@grpc/grpc-js';
 import { EMPTY_BYTES, metadataKeys } from '@quorate/proto';
 import { dialOptions } from '@quorate/proto/tls';
-import { parseAddress } from '../address.ts';
-import { type ClientError, localError } from '../errors.ts';
-import type { Settings, TlsOptions } from '../options.ts';
+import { type ClientError, localError } from '../base/errors.ts';
+import type { Settings, TlsOptions } from '../base/options.ts';
+import { parseAddress } from '../rpc/address.ts';
 import type {
   CallHead,
   Cancellable,
@@ -32,7 +32,7 @@ import type {
   Method,
   StreamListener,
   UnaryListener,
-} from '../transport.ts';
+} from '../rpc/transport.ts';
 import { batchWriter } from '../unsafe/batch-writer.ts';
 import { DialGuard, GUARDED_SCHEME } from '../unsafe/dials.ts';
 import { HandshakeGuard } from '../unsafe/handshakes.ts';

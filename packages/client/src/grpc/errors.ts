@@ -1,6 +1,6 @@
 /** Tells from the words of grpc-js whether a failed call may have reached a server. */
 import type { Call, ServiceError } from '@grpc/grpc-js';
-import { type ClientError, connectionFailed, fromStatus, localError } from '../errors.ts';
+import { type ClientError, connectionFailed, fromStatus, localError } from '../base/errors.ts';
 
 /** How grpc-js words a stream that the other end has cancelled. Our own cancellations read differently. */
 const CANCELLED_BY_PEER = 'Call cancelled';

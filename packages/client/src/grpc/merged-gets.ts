@@ -12,8 +12,8 @@ import {
   WireReader,
   WireWriter,
 } from '@quorate/proto';
-import type { ClientError } from '../errors.ts';
-import type { UnaryListener } from '../transport.ts';
+import type { ClientError } from '../base/errors.ts';
+import type { UnaryListener } from '../rpc/transport.ts';
 import { ChannelCall } from './channel-call.ts';
 
 const { Txn } = services['etcdserverpb.KV'];

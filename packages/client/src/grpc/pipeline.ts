@@ -6,9 +6,9 @@
  * No call is sent before the server's READY, so a server or proxy without the service never gets one.
  */
 import { GrpcStatus, pipeline, RecordKind, RecordWriter, readRecords } from '@quorate/proto';
-import { toText } from '../bytes.ts';
-import { type ClientError, connectionFailed, fromStatus, localError } from '../errors.ts';
-import type { CallHead, ChannelStream } from '../transport.ts';
+import { toText } from '../base/bytes.ts';
+import { type ClientError, connectionFailed, fromStatus, localError } from '../base/errors.ts';
+import type { CallHead, ChannelStream } from '../rpc/transport.ts';
 import type { ChannelCall } from './channel-call.ts';
 import type { GrpcConnection } from './connection.ts';
 

@@ -1,12 +1,12 @@
 /** Sees the flat key space as folders: the children of a prefix, with the number of keys in each. */
-import { type Bytes, checkInt64, equalBytes, idOf, toBytes } from '../bytes.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { type Bytes, checkInt64, equalBytes, idOf, toBytes } from '../base/bytes.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { CALL_RULES, type CallOptions } from '../base/options.ts';
+import { printable } from '../base/printable.ts';
+import { type KeyRange, keyAfter, prefixEnd, prefix as prefixRange, rangeContains } from '../base/range.ts';
 import type { Client } from '../connect.ts';
-import { CALL_RULES, type CallOptions } from '../options.ts';
-import { printable } from '../printable.ts';
-import { type KeyRange, keyAfter, prefixEnd, prefix as prefixRange, rangeContains } from '../range.ts';
+import { callOptionsOf, checkSeparator } from '../rpc/own-service.ts';
 import { rangePages } from './range-pages.ts';
-import { callOptionsOf, checkSeparator } from './service.ts';
 
 export interface Child {
   /** A whole key, or a folder's prefix up to and including the separator. */

@@ -1,15 +1,15 @@
 /** The versions of a key. Quorate has a call for them. On another server, a watch replays them. */
 import type * as wire from '@quorate/proto';
 import { KeyValue as WireKeyValue } from '@quorate/proto';
-import { checkInt64, toCount } from '../bytes.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { checkInt64, toCount } from '../base/bytes.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { WatchCanceledError } from '../base/errors.ts';
+import { CALL_RULES, type CallOptions } from '../base/options.ts';
+import { printable } from '../base/printable.ts';
+import { KeyValue } from '../base/response.ts';
 import type { Client } from '../connect.ts';
-import { WatchCanceledError } from '../errors.ts';
-import { CALL_RULES, type CallOptions } from '../options.ts';
-import { printable } from '../printable.ts';
-import { KeyValue } from '../response.ts';
-import { WatchHub } from '../watch-hub.ts';
-import { callOptionsOf, ifSupported, QUORATE } from './service.ts';
+import { callOptionsOf, ifSupported, QUORATE } from '../rpc/own-service.ts';
+import { WatchHub } from '../watch/watch-hub.ts';
 
 /** When and by whom a revision was made. */
 export interface Origin {

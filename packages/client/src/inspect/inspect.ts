@@ -1,9 +1,10 @@
 /** Looks into the store: folders, history, space, search and load. */
-import { type Bytes, copyBytes, toCount } from '../bytes.ts';
+import { type Bytes, copyBytes, toCount } from '../base/bytes.ts';
+import { localError } from '../base/errors.ts';
+import type { CallOptions } from '../base/options.ts';
+import { copyRange, type KeySelector } from '../base/range.ts';
 import type { Client } from '../connect.ts';
-import { localError } from '../errors.ts';
-import type { CallOptions } from '../options.ts';
-import { copyRange, type KeySelector } from '../range.ts';
+import { QUORATE } from '../rpc/own-service.ts';
 import { type Child, type ChildrenOptions, children } from './children.ts';
 import {
   type History,
@@ -14,7 +15,6 @@ import {
   versions,
 } from './history.ts';
 import { type SearchOptions, type SearchResult, search } from './search.ts';
-import { QUORATE } from './service.ts';
 import { type Top, type TopOptions, top } from './top.ts';
 import { type Usage, type UsageOptions, usage } from './usage.ts';
 

@@ -1,8 +1,8 @@
 /** Reads a range of any size in pages, all at one revision, so that memory stays bounded. */
 import { type Init, type RangeRequest, type RangeResponse, services } from '@quorate/proto';
+import type { CallOptions } from '../base/options.ts';
+import { keyAfter } from '../base/range.ts';
 import type { Client } from '../connect.ts';
-import type { CallOptions } from '../options.ts';
-import { keyAfter } from '../range.ts';
 
 const { Range } = services['etcdserverpb.KV'];
 

@@ -1,14 +1,14 @@
 /** Search by text, a bounded part of a range at a time. Quorate searches itself. Others send their keys. */
 import { EMPTY_BYTES } from '@quorate/proto';
-import { type Bytes, checkInt64, toBytes, toCount } from '../bytes.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { type Bytes, checkInt64, toBytes, toCount } from '../base/bytes.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { CALL_RULES, type CallOptions } from '../base/options.ts';
+import { printable } from '../base/printable.ts';
+import { type KeyRange, keyAfter } from '../base/range.ts';
+import { KeyValue } from '../base/response.ts';
 import type { Client } from '../connect.ts';
-import { CALL_RULES, type CallOptions } from '../options.ts';
-import { printable } from '../printable.ts';
-import { type KeyRange, keyAfter } from '../range.ts';
-import { KeyValue } from '../response.ts';
+import { callOptionsOf, ifSupported, QUORATE } from '../rpc/own-service.ts';
 import { rangePages } from './range-pages.ts';
-import { callOptionsOf, ifSupported, QUORATE } from './service.ts';
 import { matcherOf } from './text-match.ts';
 
 export interface SearchMatch {

@@ -1,7 +1,7 @@
 /**
  * Looks for a text in one key and its value. A member does so for its clients, and a client does for etcd.
  */
-import { toBytes, toText } from '../bytes.ts';
+import { toBytes, toText } from '../base/bytes.ts';
 
 /** An excerpt has about this many characters on each side of the match. */
 const CONTEXT_LENGTH = 40;

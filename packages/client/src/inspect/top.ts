@@ -1,11 +1,11 @@
 /** Who calls the cluster, and for what. */
 import type * as wire from '@quorate/proto';
-import { type Bytes, checkInt64, toBytes, toCount } from '../bytes.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { type Bytes, checkInt64, toBytes, toCount } from '../base/bytes.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { CALL_RULES, type CallOptions } from '../base/options.ts';
+import { printable } from '../base/printable.ts';
 import type { Client } from '../connect.ts';
-import { CALL_RULES, type CallOptions } from '../options.ts';
-import { printable } from '../printable.ts';
-import { callOptionsOf, checkSeparator, QUORATE } from './service.ts';
+import { callOptionsOf, checkSeparator, QUORATE } from '../rpc/own-service.ts';
 
 /** The calls that ended while they were counted, and the watches that were open at the end. */
 export interface Activity {

@@ -1,14 +1,14 @@
 /** What the keys under a prefix take up. Quorate adds that up itself. Another server sends all its keys. */
 import type * as wire from '@quorate/proto';
-import { type Bytes, equalBytes, toBytes, toCount } from '../bytes.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { type Bytes, equalBytes, toBytes, toCount } from '../base/bytes.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { CALL_RULES, type CallOptions } from '../base/options.ts';
+import { printable } from '../base/printable.ts';
+import { prefix as prefixRange } from '../base/range.ts';
 import type { Client } from '../connect.ts';
-import { CALL_RULES, type CallOptions } from '../options.ts';
-import { printable } from '../printable.ts';
-import { prefix as prefixRange } from '../range.ts';
+import { callOptionsOf, checkSeparator, ifSupported, QUORATE } from '../rpc/own-service.ts';
 import { folderOf } from './children.ts';
 import { rangePages } from './range-pages.ts';
-import { callOptionsOf, checkSeparator, ifSupported, QUORATE } from './service.ts';
 
 /** Bytes are those of keys and values. */
 export interface Space {

@@ -1,4 +1,4 @@
-import { checkOptions } from '../check-options.ts';
+import { checkOptions } from '../base/check-options.ts';
 import { type RecipeClient, type SessionOptions, WAIT_RULES, Wait, type WaitOptions } from './client.ts';
 import { createKey } from './keys.ts';
 import { Name } from './schemas.ts';

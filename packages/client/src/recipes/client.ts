@@ -1,12 +1,12 @@
 /** What the recipes need from a client, and the helpers they share. */
-import { is, type Rules } from '../check-options.ts';
-import { ClientError, localError } from '../errors.ts';
-import type { KeepAlive } from '../keep-alive.ts';
-import type { Kv } from '../kv.ts';
-import type { AbortOptions } from '../options.ts';
-import type { KeySelector } from '../range.ts';
-import type { KeyValue, RangeResult, TxnResult } from '../response.ts';
-import { isHistoryLost, throughOutages, unlessAborted } from '../waiting.ts';
+import { is, type Rules } from '../base/check-options.ts';
+import { ClientError, localError } from '../base/errors.ts';
+import type { AbortOptions } from '../base/options.ts';
+import type { KeySelector } from '../base/range.ts';
+import type { KeyValue, RangeResult, TxnResult } from '../base/response.ts';
+import { isHistoryLost, throughOutages, unlessAborted } from '../base/waiting.ts';
+import type { Kv } from '../kv/kv.ts';
+import type { KeepAlive } from '../lease/keep-alive.ts';
 
 /**
  * A `Client` or a `Namespace` is one. A member has its own, in-process, to run the same recipes for HTTP

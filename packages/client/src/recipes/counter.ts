@@ -1,11 +1,11 @@
 import { parseCounter } from '@quorate/proto';
-import { checkOptions } from '../check-options.ts';
-import { localError } from '../errors.ts';
-import { ABORT_RULES, type AbortOptions } from '../options.ts';
-import { op } from '../txn.ts';
-import { hasCode, throwIfAborted, unlessAborted } from '../waiting.ts';
+import { checkOptions } from '../base/check-options.ts';
+import { localError } from '../base/errors.ts';
+import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
+import { hasCode, throwIfAborted, unlessAborted } from '../base/waiting.ts';
+import { contend } from '../keyspace/contention.ts';
+import { op } from '../kv/txn.ts';
 import { type RecipeClient, Wait } from './client.ts';
-import { contend } from './contention.ts';
 import { Line } from './line.ts';
 import { type ProcedureCall, type ProcedureOutcome, runInClient, runOnMember } from './procedure.ts';
 import { Name } from './schemas.ts';

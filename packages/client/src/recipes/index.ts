@@ -1,6 +1,6 @@
 /** @quorate/client/recipes: coordination and service discovery on keys, leases and watches. */
 
-export type { AbortOptions } from '../options.ts';
+export type { AbortOptions } from '../base/options.ts';
 export { Barrier } from './barrier.ts';
 export type { RecipeClient, SessionOptions, WaitOptions } from './client.ts';
 export { Counter } from './counter.ts';

@@ -1,14 +1,14 @@
 /** Ephemeral and sequential keys, after ZooKeeper's `create`. */
-import type { Bytes } from '../bytes.ts';
-import { checkOptions } from '../check-options.ts';
-import { localError } from '../errors.ts';
-import { ABORT_RULES, type AbortOptions } from '../options.ts';
-import { between } from '../range.ts';
-import type { KeyValue } from '../response.ts';
-import { compare, op, type Txn } from '../txn.ts';
-import { unlessAborted } from '../waiting.ts';
+import type { Bytes } from '../base/bytes.ts';
+import { checkOptions } from '../base/check-options.ts';
+import { localError } from '../base/errors.ts';
+import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
+import { between } from '../base/range.ts';
+import type { KeyValue } from '../base/response.ts';
+import { unlessAborted } from '../base/waiting.ts';
+import { contend } from '../keyspace/contention.ts';
+import { compare, op, type Txn } from '../kv/txn.ts';
 import { type RecipeClient, SESSION_RULES, type SessionOptions } from './client.ts';
-import { contend } from './contention.ts';
 
 export interface CreatedKey {
   readonly key: string;

@@ -4,11 +4,11 @@
  *
  * The line decides who goes next, and no more. Nothing is lost if two waiters both think that they are first.
  */
-import { toBytes } from '../bytes.ts';
-import type { KeepAlive } from '../keep-alive.ts';
-import { between, type KeySelector, keyAfter, prefix } from '../range.ts';
-import type { TxnResult } from '../response.ts';
-import { compare, type Op, op } from '../txn.ts';
+import { toBytes } from '../base/bytes.ts';
+import { between, type KeySelector, keyAfter, prefix } from '../base/range.ts';
+import type { TxnResult } from '../base/response.ts';
+import { compare, type Op, op } from '../kv/txn.ts';
+import type { KeepAlive } from '../lease/keep-alive.ts';
 import { countRead, discard, keysRead, type RecipeClient, renew } from './client.ts';
 
 export interface Standing {

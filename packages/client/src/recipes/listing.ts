@@ -1,9 +1,9 @@
 /** Reads the instances of one service. */
 import { sha256 } from '@noble/hashes/sha2.js';
-import type { Kv } from '../kv.ts';
-import { between, type KeyRange } from '../range.ts';
-import type { RangeOptions } from '../request.ts';
-import type { RangeResult } from '../response.ts';
+import { between, type KeyRange } from '../base/range.ts';
+import type { RangeResult } from '../base/response.ts';
+import type { Kv } from '../kv/kv.ts';
+import type { RangeOptions } from '../kv/request.ts';
 import type { Instance } from './instance.ts';
 import { Label } from './schemas.ts';
 import { parseServiceKey, serviceKey, toInstance } from './service-records.ts';

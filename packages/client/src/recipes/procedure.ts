@@ -7,11 +7,11 @@ import {
   type RunRequest,
   services,
 } from '@quorate/proto';
-import { toBytes } from '../bytes.ts';
-import { ClientError, localError } from '../errors.ts';
-import { between } from '../range.ts';
-import { compare, type Op, op } from '../txn.ts';
-import { hasCode, isHistoryLost, unlessAborted } from '../waiting.ts';
+import { toBytes } from '../base/bytes.ts';
+import { ClientError, localError } from '../base/errors.ts';
+import { between } from '../base/range.ts';
+import { hasCode, isHistoryLost, unlessAborted } from '../base/waiting.ts';
+import { compare, type Op, op } from '../kv/txn.ts';
 import { countRead, keysRead, type RecipeClient } from './client.ts';
 
 export interface ProcedureCall extends Partial<Omit<RunRequest, 'key'>> {

@@ -6,7 +6,7 @@
  *     endpoints/ID   the address of a passing instance for etcd's `naming` package, written by the leader
  */
 import * as v from 'valibot';
-import type { KeyValue } from '../response.ts';
+import type { KeyValue } from '../base/response.ts';
 import type { Instance, Registration } from './instance.ts';
 import { Label, RegistrationSchema, text } from './schemas.ts';
 import { parseRecord, validate } from './validation.ts';

@@ -1,12 +1,12 @@
 /** Registers and finds service instances. The keys are described in `service-records.ts`. */
 
 import { sha256 } from '@noble/hashes/sha2.js';
-import { checkOptions, is, type Rules } from '../check-options.ts';
-import { ClientError, localError } from '../errors.ts';
-import { ABORT_RULES, type AbortOptions } from '../options.ts';
-import { type KeyRange, prefix } from '../range.ts';
-import { compare, op } from '../txn.ts';
-import { isTimeout } from '../waiting.ts';
+import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import { ClientError, localError } from '../base/errors.ts';
+import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
+import { type KeyRange, prefix } from '../base/range.ts';
+import { isTimeout } from '../base/waiting.ts';
+import { compare, op } from '../kv/txn.ts';
 import {
   discard,
   type RecipeClient,

@@ -1,7 +1,7 @@
 /** Validates arguments and stored records. */
 import * as v from 'valibot';
-import { localError } from '../errors.ts';
-import type { KeyValue } from '../response.ts';
+import { localError } from '../base/errors.ts';
+import type { KeyValue } from '../base/response.ts';
 
 /** A valibot schema, described by its shape so that the declarations do not depend on valibot. */
 interface Schema<Output> {

@@ -4,10 +4,10 @@
  * expire together.
  */
 import { limits } from '@quorate/proto';
-import { toBytes } from '../bytes.ts';
+import { toBytes } from '../base/bytes.ts';
+import type { KeyRange } from '../base/range.ts';
 import type { Client } from '../connect.ts';
 import { rangePages } from '../inspect/range-pages.ts';
-import type { KeyRange } from '../range.ts';
 
 export interface ExportedKey {
   readonly key: Uint8Array;

@@ -1,9 +1,9 @@
 /** Writes exported keys in transactions. Keys that are already as wanted are left alone. */
 import { limits } from '@quorate/proto';
-import { equalBytes, idOf } from '../bytes.ts';
+import { equalBytes, idOf } from '../base/bytes.ts';
+import type { KeyValue } from '../base/response.ts';
 import type { Client } from '../connect.ts';
-import type { KeyValue } from '../response.ts';
-import { type Op, op } from '../txn.ts';
+import { type Op, op } from '../kv/txn.ts';
 import { type ExportedKey, leaseName } from './export-format.ts';
 
 export interface ImportStep {

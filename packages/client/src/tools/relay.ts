@@ -1,8 +1,8 @@
 /** Streams for a program that passes on the messages of another client. */
 import type { Init, MethodDescriptor } from '@quorate/proto';
+import type { ClientError } from '../base/errors.ts';
+import type { CallOptions } from '../base/options.ts';
 import type { Client } from '../connect.ts';
-import type { ClientError } from '../errors.ts';
-import type { CallOptions } from '../options.ts';
 
 export interface RelayedStream<Q> {
   send(request: Init<Q>): void;

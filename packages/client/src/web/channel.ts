@@ -5,9 +5,9 @@
  * a request to it fails. The same request stands in for pings while streams are open.
  */
 import { GrpcStatus } from '@quorate/proto';
-import { parseAddress } from '../address.ts';
-import { asClientError, type ClientError, connectionFailed, fromStatus, localError } from '../errors.ts';
-import type { Settings } from '../options.ts';
+import { asClientError, type ClientError, connectionFailed, fromStatus, localError } from '../base/errors.ts';
+import type { Settings } from '../base/options.ts';
+import { parseAddress } from '../rpc/address.ts';
 import type {
   CallHead,
   Cancellable,
@@ -18,7 +18,7 @@ import type {
   StreamListener,
   Transport,
   UnaryListener,
-} from '../transport.ts';
+} from '../rpc/transport.ts';
 import { type GatewayMethod, gatewayMethod, httpError, requestText, responseBytes } from './messages.ts';
 import { FetchStream, type GatewayStream, SocketStream, type StreamHost } from './streams.ts';
 

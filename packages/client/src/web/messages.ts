@@ -7,7 +7,7 @@ import {
   messageToJson,
   methods,
 } from '@quorate/proto';
-import { type ClientError, fromStatus, localError } from '../errors.ts';
+import { type ClientError, fromStatus, localError } from '../base/errors.ts';
 
 export interface GatewayMethod extends MethodDescriptor {
   /** `/v3/kv/range` */

@@ -2,8 +2,8 @@
  * Streaming calls over the gateway. A browser cannot stream a request, so a stream of requests takes a
  * WebSocket. A single request takes `fetch`, which has the backpressure that a snapshot needs.
  */
-import { asClientError, type ClientError } from '../errors.ts';
-import type { ChannelStream, StreamListener } from '../transport.ts';
+import { asClientError, type ClientError } from '../base/errors.ts';
+import type { ChannelStream, StreamListener } from '../rpc/transport.ts';
 import { type GatewayMethod, httpError, lineBytes, requestText } from './messages.ts';
 
 const NORMAL_CLOSURE = 1000;

@@ -1,12 +1,12 @@
 /** backup list, verify, restore and keygen. They read the backup's files directly and need no server. */
 import type { BackupSource, RestoreTarget } from '@quorate/offline';
-import { parseTimeMs } from '../at-time.ts';
+import { parseTimeMs } from '../args/at-time.ts';
 import type { CommandLine, Run } from '../command.ts';
+import { trustCertFile } from '../connection/tls-files.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { formatBytes, hex } from '../go-values.ts';
 import { checkFormat } from '../output/report.ts';
-import { trustCertFile } from '../tls-files.ts';
+import { formatBytes, hex } from '../text/go-values.ts';
 import { clusterPlan, filling, offline } from './offline.ts';
 import { bumpOf, targetOf } from './snapshot.ts';
 

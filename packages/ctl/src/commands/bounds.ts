@@ -1,10 +1,10 @@
 /** What `quota` and `limit` share: their flags, their tables, and what they say against etcd. */
 import { type Client, isUnsupported } from '@quorate/client/core';
+import type { FlagValues } from '../args/flags.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import type { FlagValues } from '../flags.ts';
-import { formatBytes } from '../go-values.ts';
 import { checkFormat } from '../output/report.ts';
+import { formatBytes } from '../text/go-values.ts';
 
 const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i?))?b?$/i;
 

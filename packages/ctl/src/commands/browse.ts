@@ -5,7 +5,7 @@ import { badArgs } from '../exit.ts';
 import { countOf, displayLine } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
 import type { Paint } from '../output/terminal.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 
 interface Level {
   readonly prefix: Uint8Array;

@@ -9,11 +9,11 @@
 import { randomBytes } from 'node:crypto';
 import { type Client, type TlsOptions, prefix as withPrefix } from '@quorate/client/core';
 import type { CommandLine, Run } from '../command.ts';
+import { readMetrics } from '../connection/metrics.ts';
 import type { Context } from '../context.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { interruption } from '../interrupt.ts';
-import { readMetrics } from '../metrics.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { interruption } from '../io/interrupt.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 
 export interface PerfLoad {
   readonly writesPerSec: number;

@@ -3,9 +3,9 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { ConnectOptions } from '@quorate/client/core';
 import type { Run } from '../command.ts';
+import { readMetrics } from '../connection/metrics.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { interruption } from '../interrupt.ts';
-import { readMetrics } from '../metrics.ts';
+import { interruption } from '../io/interrupt.ts';
 
 export const serveConsole: Run = async (context, { args, flags }) => {
   if (args.length > 0) throw badArgs('console takes no arguments');

@@ -4,7 +4,7 @@
  */
 import type { Run } from '../command.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { formatDuration } from '../go-values.ts';
+import { formatDuration } from '../text/go-values.ts';
 import { endpointsOf } from './endpoint.ts';
 import { offline } from './offline.ts';
 

@@ -1,12 +1,12 @@
 /** diff: what changed in a key or a range between two revisions. */
 import type { KeyValue } from '@quorate/proto';
-import { revisionAt, timeFlag } from '../at-time.ts';
+import { revisionAt, timeFlag } from '../args/at-time.ts';
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
 import { displayChange, displayLine } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
-import { currentRevision, rangeKeys } from '../range-pages.ts';
 import { keyRange } from './kv-requests.ts';
+import { currentRevision, rangeKeys } from './range-pages.ts';
 
 export const diff: Run = async (context, { args, flags }) => {
   if (args.length === 0 || args.length > 2) throw badArgs('diff takes a key and an optional range_end');

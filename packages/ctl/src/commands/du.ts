@@ -2,13 +2,13 @@
 import type { Space, Usage } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
-import { formatBytes } from '../go-values.ts';
 import { displayLine, grouped } from '../output/display.ts';
 import type { Json } from '../output/json.ts';
 import { Listing } from '../output/listing.ts';
 import { drawColumns } from '../output/table.ts';
 import type { Paint } from '../output/terminal.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { formatBytes } from '../text/go-values.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 import { positive, separatorOf } from './browse.ts';
 
 export const du: Run = async (context, line) => {

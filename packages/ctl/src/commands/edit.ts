@@ -8,11 +8,11 @@ import { type Client, compare, type KeyValue, op } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode, exitStatusText } from '../exit.ts';
-import { survivingSignals } from '../interrupt.ts';
+import { survivingSignals } from '../io/interrupt.ts';
+import { startProgram } from '../io/start-program.ts';
 import { displayLine, displayLines } from '../output/display.ts';
 import { painter } from '../output/terminal.ts';
-import { encodeRaw } from '../raw-text.ts';
-import { startProgram } from '../start-program.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 
 export const edit: Run = async (context, { args }) => {
   if (args.length !== 1) throw badArgs('edit takes one key');

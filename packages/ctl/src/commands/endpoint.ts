@@ -5,10 +5,10 @@ import { AlarmType, services } from '@quorate/proto';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { formatBytes, formatDuration, hex } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
 import { checkFormat, type Format } from '../output/report.ts';
+import { formatBytes, formatDuration, hex } from '../text/go-values.ts';
 
 const Maintenance = services['etcdserverpb.Maintenance'];
 const FORMATS = ['simple', 'json', 'fields', 'table'];

@@ -9,7 +9,7 @@ import { badArgs } from '../exit.ts';
 import { countOf } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
 import { Progress } from '../output/terminal.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 
 export const exportKeys: Run = async (context, { args, flags }) => {
   if (args.length !== 1) throw badArgs("export takes one prefix; '' stands for all keys");

@@ -2,11 +2,11 @@
 import type { Origin } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { hex } from '../go-values.ts';
 import { displayLine, displayLines } from '../output/display.ts';
 import type { Json } from '../output/json.ts';
 import { Listing } from '../output/listing.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { hex } from '../text/go-values.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 
 export const history: Run = async (context, { args }) => {
   if (args.length !== 1 || args[0] === '') throw badArgs('history takes one key');

@@ -8,11 +8,11 @@ import { Importer, type ImportStep, importBatches } from '@quorate/client/tools'
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { readExportFile } from '../export-file.ts';
 import { countOf, displayLine } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
 import { Progress } from '../output/terminal.ts';
 import { listChange } from './diff.ts';
+import { readExportFile } from './export-file.ts';
 
 export const importKeys: Run = async (context, { args, flags }) => {
   const [path] = args;

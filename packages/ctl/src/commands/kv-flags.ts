@@ -1,5 +1,5 @@
 /** Flags of get, put and del, for the commands and for the lines of a transaction. */
-import type { FlagSpecs } from '../flags.ts';
+import type { FlagSpecs } from '../args/flags.ts';
 
 export const getFlags: FlagSpecs = {
   consistency: { type: 'string', default: 'l', help: 'Linearizable(l) or Serializable(s)' },

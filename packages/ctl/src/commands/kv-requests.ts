@@ -10,10 +10,10 @@ import {
   type RangeRequest,
   RangeRequest_SortTarget as Target,
 } from '@quorate/proto';
+import type { FlagValues } from '../args/flags.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import type { FlagValues } from '../flags.ts';
-import { parseInt64, quote } from '../go-values.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { parseInt64, quote } from '../text/go-values.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 
 const ALL_FROM = Uint8Array.of(0);
 const ORDERS: Record<string, number> = { '': Order.NONE, ASCEND: Order.ASCEND, DESCEND: Order.DESCEND };

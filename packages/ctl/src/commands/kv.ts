@@ -1,14 +1,14 @@
 /** get, put, del and compaction. */
 import { type Client, rangePages } from '@quorate/client/core';
 import { type Init, type RangeRequest, RangeResponse, services } from '@quorate/proto';
-import { revisionAt, timeFlag } from '../at-time.ts';
+import { revisionAt, timeFlag } from '../args/at-time.ts';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { parseInt64 } from '../go-values.ts';
+import { readAll } from '../io/stdin.ts';
 import { deleteReport, putReport } from '../output/kv.ts';
 import { printRange } from '../output/range.ts';
-import { readAll } from '../stdin.ts';
+import { parseInt64 } from '../text/go-values.ts';
 import { deleteRequest, getRequest, putRequest, warnOn } from './kv-requests.ts';
 
 const KV = services['etcdserverpb.KV'];

@@ -4,8 +4,8 @@ import { DowngradeRequest_DowngradeAction as Action, services } from '@quorate/p
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
-import { hex, parseUint64 } from '../go-values.ts';
 import { messageToJson } from '../output/json.ts';
+import { hex, parseUint64 } from '../text/go-values.ts';
 
 const { MoveLeader, Status, Downgrade } = services['etcdserverpb.Maintenance'];
 

@@ -3,12 +3,12 @@ import { ClientError } from '@quorate/client/core';
 import * as wire from '@quorate/proto';
 import { type LeaseKeepAliveResponse, services } from '@quorate/proto';
 import type { Run } from '../command.ts';
+import { connectionProblem } from '../connection/reasons.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { hex, parseInt64 } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
 import { join, type Report } from '../output/report.ts';
-import { connectionProblem } from '../reasons.ts';
+import { hex, parseInt64 } from '../text/go-values.ts';
 
 const Lease = services['etcdserverpb.Lease'];
 /** These commands have no time limit of their own. */

@@ -20,10 +20,10 @@ import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText } from '../exit.ts';
-import { interruption, survivingSignals } from '../interrupt.ts';
+import { interruption, survivingSignals } from '../io/interrupt.ts';
+import { startProgram } from '../io/start-program.ts';
 import { printRange } from '../output/range.ts';
-import { encodeRaw } from '../raw-text.ts';
-import { startProgram } from '../start-program.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 
 const { Range } = services['etcdserverpb.KV'];
 

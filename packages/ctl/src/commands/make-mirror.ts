@@ -2,11 +2,11 @@
 import { mirror } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { interruption } from '../interrupt.ts';
-import { otherClusterOptions } from '../other-cluster.ts';
+import { interruption } from '../io/interrupt.ts';
 import { countOf } from '../output/display.ts';
 import { Progress } from '../output/terminal.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { encodeRaw } from '../text/raw-text.ts';
+import { otherClusterOptions } from './other-cluster.ts';
 
 /** How often the number of copied keys is printed, as in etcdctl. */
 const REPORT_MS = 30_000;

@@ -5,8 +5,8 @@ import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
-import { hex, parseUint64, quote } from '../go-values.ts';
 import type { Report } from '../output/report.ts';
+import { hex, parseUint64, quote } from '../text/go-values.ts';
 import { membersJson } from './member.ts';
 
 const { MemberAdd, MemberRemove, MemberUpdate, MemberPromote, MemberList } = services['etcdserverpb.Cluster'];

@@ -7,7 +7,7 @@
  */
 import type * as wire from '@quorate/proto';
 import { badArgs } from '../exit.ts';
-import { hex } from '../go-values.ts';
+import { hex } from '../text/go-values.ts';
 
 export interface Replacement {
   /** The old member's name or ID. */

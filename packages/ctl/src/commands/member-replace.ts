@@ -21,11 +21,11 @@ import { startEnvironment } from '@quorate/client/tools';
 import type * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
+import { readMetrics } from '../connection/metrics.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { hex, quote } from '../go-values.ts';
-import { interruption } from '../interrupt.ts';
-import { readMetrics } from '../metrics.ts';
+import { interruption } from '../io/interrupt.ts';
+import { hex, quote } from '../text/go-values.ts';
 import { listMembers, peerUrls } from './member-change.ts';
 import { addCommand, lacksVoter, progressOf } from './member-replace-progress.ts';
 

@@ -3,10 +3,10 @@ import * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import { CommandError, ExitCode } from '../exit.ts';
-import { hex } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
 import type { Format } from '../output/report.ts';
+import { hex } from '../text/go-values.ts';
 
 export const list: Run = async (context, { flags }) => {
   const consistency = flags.string('consistency');

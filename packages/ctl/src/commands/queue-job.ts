@@ -2,7 +2,7 @@
 import type { Job } from '@quorate/client/recipes';
 import type { Context } from '../context.ts';
 import { exitStatusText } from '../exit.ts';
-import { startProgram } from '../start-program.ts';
+import { startProgram } from '../io/start-program.ts';
 
 /** The program cannot be run at all, which says nothing about the item. */
 export class NotStartedError extends Error {}

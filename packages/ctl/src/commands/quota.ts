@@ -6,7 +6,7 @@ import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import { displayLine } from '../output/display.ts';
 import { drawTable, type Table } from '../output/table.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 import { countFlag, onQuorate, sizeFlag, sizeText } from './bounds.ts';
 
 const MISSING = 'quotas for prefixes';

@@ -15,13 +15,13 @@ import {
   type Registration,
   ServiceRegistry,
 } from '@quorate/client/recipes';
+import type { FlagValues } from '../args/flags.ts';
 import type { CommandLine } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import type { FlagValues } from '../flags.ts';
-import { interruption } from '../interrupt.ts';
-import { encodeRaw } from '../raw-text.ts';
-import { readAll } from '../stdin.ts';
+import { interruption } from '../io/interrupt.ts';
+import { readAll } from '../io/stdin.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 import { NotStartedError, runJob } from './queue-job.ts';
 
 interface Invocation {

@@ -4,14 +4,14 @@ import { type KeyValue, limits } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
+import { readLine } from '../io/stdin.ts';
 import { countOf, displayLine } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
-import { currentRevision, rangeKeys } from '../range-pages.ts';
-import { encodeRaw } from '../raw-text.ts';
-import { readLine } from '../stdin.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 import { pointOf, sourceOf } from './backup.ts';
 import { byKey, listChange } from './diff.ts';
 import { filling } from './offline.ts';
+import { currentRevision, rangeKeys } from './range-pages.ts';
 
 /** Null stands for a missing key. One of the two is there. */
 interface Difference {

@@ -1,12 +1,12 @@
 /** role add, delete, get, list, grant-permission and revoke-permission. */
 import { between, fromKey, type KeyRange, oneKey, prefix } from '@quorate/client/core';
 import { Permission_Type, services } from '@quorate/proto';
+import type { FlagValues } from '../args/flags.ts';
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
-import type { FlagValues } from '../flags.ts';
-import { quote } from '../go-values.ts';
 import { authReport, rangeText, roleReport } from '../output/auth.ts';
-import { decodeRaw, encodeRaw } from '../raw-text.ts';
+import { quote } from '../text/go-values.ts';
+import { decodeRaw, encodeRaw } from '../text/raw-text.ts';
 import { sendChange } from './auth.ts';
 
 const Auth = services['etcdserverpb.Auth'];

@@ -10,10 +10,10 @@ import { basename, dirname, join } from 'node:path';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
-import { formatBytes } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { checkFormat } from '../output/report.ts';
 import { Progress } from '../output/terminal.ts';
+import { formatBytes } from '../text/go-values.ts';
 import { clusterPlan, filling, offline, unsigned } from './offline.ts';
 
 const PART_SUFFIX = /\.[0-9a-f]{8}\.part$/;

@@ -2,16 +2,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Activity, isUnsupported, type Top, toBytes } from '@quorate/client/core';
 import type { Run } from '../command.ts';
+import { metricValues, readMetrics } from '../connection/metrics.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { formatBytes, formatDuration } from '../go-values.ts';
-import { interruption } from '../interrupt.ts';
-import { metricValues, readMetrics } from '../metrics.ts';
+import { interruption } from '../io/interrupt.ts';
 import { displayLine, grouped } from '../output/display.ts';
 import type { Json } from '../output/json.ts';
 import { Listing } from '../output/listing.ts';
 import { drawColumns } from '../output/table.ts';
 import { clearScreen, type Paint } from '../output/terminal.ts';
+import { formatBytes, formatDuration } from '../text/go-values.ts';
 import { positive, separatorOf } from './browse.ts';
 
 /** Each list, its heading, and what stands for an empty name. */

@@ -16,11 +16,11 @@ import {
   Compare_CompareResult as Result,
   Compare_CompareTarget as Target,
 } from '@quorate/proto';
+import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../args/flags.ts';
 import { CommandError, ExitCode } from '../exit.ts';
-import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../flags.ts';
-import { parseInt64, quote, SPACE, unquote } from '../go-values.ts';
-import { encodeRaw } from '../raw-text.ts';
-import { splitWords } from '../words.ts';
+import { parseInt64, quote, SPACE, unquote } from '../text/go-values.ts';
+import { encodeRaw } from '../text/raw-text.ts';
+import { splitWords } from '../text/words.ts';
 import { delFlags, getFlags, putFlags } from './kv-flags.ts';
 import { deleteRequest, getRequest, putRequest, type Warn } from './kv-requests.ts';
 

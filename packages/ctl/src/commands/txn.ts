@@ -2,9 +2,9 @@
 import { type Compare, type Init, type RequestOp, services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { trimSpace } from '../go-values.ts';
+import { readLines } from '../io/stdin.ts';
 import { txnReport } from '../output/kv.ts';
-import { readLines } from '../stdin.ts';
+import { trimSpace } from '../text/go-values.ts';
 import { warnOn } from './kv-requests.ts';
 import { parseCompare, parseOperation } from './txn-grammar.ts';
 

@@ -1,12 +1,12 @@
 /** user add, delete, get, list, passwd, grant-role and revoke-role. */
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
+import { splitUser } from '../connection/credentials.ts';
 import type { Io } from '../context.ts';
-import { splitUser } from '../credentials.ts';
 import { badArgs } from '../exit.ts';
+import { promptPassword } from '../io/prompt.ts';
+import { readLine } from '../io/stdin.ts';
 import { authReport, roleReport } from '../output/auth.ts';
-import { promptPassword } from '../prompt.ts';
-import { readLine } from '../stdin.ts';
 import { sendChange } from './auth.ts';
 
 const Auth = services['etcdserverpb.Auth'];

@@ -1,5 +1,5 @@
 /** Flags of watch, on the command line and in the lines of `watch -i`. */
-import type { FlagSpecs } from '../flags.ts';
+import type { FlagSpecs } from '../args/flags.ts';
 
 export const watchFlags: FlagSpecs = {
   interactive: { type: 'bool', short: 'i', default: 'false', help: 'Interactive mode' },

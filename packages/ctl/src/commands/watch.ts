@@ -14,19 +14,19 @@ import {
   WatchCanceledError,
 } from '@quorate/client/core';
 import * as wire from '@quorate/proto';
+import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../args/flags.ts';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText } from '../exit.ts';
-import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../flags.ts';
-import { quote } from '../go-values.ts';
+import { startProgram } from '../io/start-program.ts';
+import { readLines } from '../io/stdin.ts';
 import * as fields from '../output/fields.ts';
 import { messageToJson } from '../output/json.ts';
 import { keyValueLines } from '../output/kv.ts';
 import { type Chunk, checkFormat, type Report } from '../output/report.ts';
-import { encodeRaw } from '../raw-text.ts';
-import { startProgram } from '../start-program.ts';
-import { readLines } from '../stdin.ts';
-import { splitWords } from '../words.ts';
+import { quote } from '../text/go-values.ts';
+import { encodeRaw } from '../text/raw-text.ts';
+import { splitWords } from '../text/words.ts';
 import { keyRange } from './kv-requests.ts';
 import { watchFlags } from './watch-flags.ts';
 

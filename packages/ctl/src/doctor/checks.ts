@@ -1,9 +1,9 @@
 /** Judges a cluster by its facts. Each finding says what is wrong, and then what to do. */
 import type { QuorateStatus } from '@quorate/proto';
 import { limits } from '@quorate/proto';
-import { formatBytes } from '../go-values.ts';
-import { metricValues } from '../metrics.ts';
+import { metricValues } from '../connection/metrics.ts';
 import { countOf } from '../output/display.ts';
+import { formatBytes } from '../text/go-values.ts';
 import type { ClusterFacts, MemberFacts } from './facts.ts';
 
 /** A `note` needs no action soon. A `critical` finding costs data or service now, or after one more fault. */

@@ -1,11 +1,11 @@
 /** Asks a cluster for all that `doctor` judges. Nothing here changes the cluster. */
 import type { Client, Member } from '@quorate/client/core';
 import { type QuorateStatus, QuorateStatusMethod } from '@quorate/proto';
+import { type Scrape, scrape } from '../connection/metrics.ts';
+import { connectionProblem } from '../connection/reasons.ts';
 import type { Context } from '../context.ts';
 import { callErrorText } from '../exit.ts';
-import { hex } from '../go-values.ts';
-import { type Scrape, scrape } from '../metrics.ts';
-import { connectionProblem } from '../reasons.ts';
+import { hex } from '../text/go-values.ts';
 
 export interface MemberFacts {
   /** Its ID in hexadecimal, if it has never started. */

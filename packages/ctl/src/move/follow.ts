@@ -9,7 +9,7 @@ import type { Run } from '../command.ts';
 import { loadOfflineApi } from '../commands/offline.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText } from '../exit.ts';
-import { interruption } from '../interrupt.ts';
+import { interruption } from '../io/interrupt.ts';
 import type { CopyStatus } from './copy.ts';
 import { Follower, failure, type Sides } from './follower.ts';
 import { attach, connectSides, liftOldFence, settle, statusOf } from './sides.ts';

@@ -1,9 +1,9 @@
 /** What `follow` and `cutover` both do first: connect, check that the two belong together, and tidy up. */
 import { MoveState_Phase as Phase } from '@quorate/proto';
 import type { CommandLine } from '../command.ts';
+import { otherClusterOptions } from '../commands/other-cluster.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
-import { otherClusterOptions } from '../other-cluster.ts';
 import { Copy, type CopyStatus } from './copy.ts';
 import { compareHashes, failure, type Sides } from './follower.ts';
 import { Source } from './source.ts';

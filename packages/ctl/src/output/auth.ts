@@ -8,7 +8,7 @@ import {
   Permission_Type,
   type ResponseHeader,
 } from '@quorate/proto';
-import { decodeRaw, encodeRaw } from '../raw-text.ts';
+import { decodeRaw, encodeRaw } from '../text/raw-text.ts';
 import * as fields from './fields.ts';
 import { messageToJson } from './json.ts';
 import type { Report } from './report.ts';

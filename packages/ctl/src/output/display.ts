@@ -1,8 +1,8 @@
 /** Shows keys and values to people. Nothing in them can reach a terminal as a control sequence. */
 import { diff } from 'node:util';
 import { changedLines, type Edit } from '@quorate/client/tools';
-import { quote } from '../go-values.ts';
-import { decodeRaw } from '../raw-text.ts';
+import { quote } from '../text/go-values.ts';
+import { decodeRaw } from '../text/raw-text.ts';
 import type { Paint } from './terminal.ts';
 
 /** A leading quotation mark counts too, so that plain text cannot pose as quoted text. */

@@ -1,6 +1,6 @@
 /** The `fields` format: `"Name" : value`, one a line, strings quoted. */
 import type * as wire from '@quorate/proto';
-import { hex, quote } from '../go-values.ts';
+import { hex, quote } from '../text/go-values.ts';
 import type { Format } from './report.ts';
 
 export function field(name: string, value: string | number | bigint | boolean): string {

@@ -1,6 +1,6 @@
 /** Answers of the KV service. A transaction prints the answers inside it with the same functions. */
 import * as wire from '@quorate/proto';
-import { escapeBytes } from '../go-values.ts';
+import { escapeBytes } from '../text/go-values.ts';
 import * as fields from './fields.ts';
 import { messageToJson } from './json.ts';
 import type { Chunk, Format, Report } from './report.ts';

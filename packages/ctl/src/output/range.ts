@@ -1,7 +1,7 @@
 /** Prints the answer of `get` page by page. The output equals that of one response with all the keys. */
 import { type KeyValue, RangeResponse } from '@quorate/proto';
 import type { Context } from '../context.ts';
-import { hex } from '../go-values.ts';
+import { hex } from '../text/go-values.ts';
 import { displayLine } from './display.ts';
 import * as fields from './fields.ts';
 import { messageToJson, writeJson } from './json.ts';

@@ -1,6 +1,6 @@
 /** user, role and auth. */
 import { posix } from 'node:path';
-import { promptPassword } from '../prompt.ts';
+import { promptPassword } from '../io/prompt.ts';
 import { failure } from './errors.ts';
 import { connect, expectArguments, print, type Session } from './session.ts';
 

@@ -6,12 +6,12 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { FlagValues } from '../args/flags.ts';
+import { globalFlags } from '../args/globals.ts';
 import { type OfflineApi, offline } from '../commands/offline.ts';
 import { save } from '../commands/snapshot.ts';
 import { Context } from '../context.ts';
 import { callErrorText } from '../exit.ts';
-import { FlagValues } from '../flags.ts';
-import { globalFlags } from '../globals.ts';
 import { failure } from './errors.ts';
 import { credentialsOf, endpointsOf, option, type Session } from './session.ts';
 

@@ -3,9 +3,9 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { getSystemErrorMessage } from 'node:util';
-import { quote } from '../go-values.ts';
-import { responseTo } from '../http-response.ts';
-import { encodeRaw } from '../raw-text.ts';
+import { responseTo } from '../connection/http-response.ts';
+import { quote } from '../text/go-values.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 import { RequestError, UnavailableError } from './errors.ts';
 
 /** Those that are undefined are left out. */

@@ -1,8 +1,8 @@
 /** member and cluster-health. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../exit.ts';
-import { quote } from '../go-values.ts';
-import { interruption } from '../interrupt.ts';
+import { interruption } from '../io/interrupt.ts';
+import { quote } from '../text/go-values.ts';
 import { parseBody, type V2Client } from './client.ts';
 import { failure, prefixed, V2Exit } from './errors.ts';
 import { connect, expectArguments, listMembers, print, type Session, type V2Member } from './session.ts';

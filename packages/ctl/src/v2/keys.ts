@@ -1,7 +1,7 @@
 /** The v2 commands that read and change keys and directories. */
 import { posix } from 'node:path';
-import { decodeRaw } from '../raw-text.ts';
-import { readAll } from '../stdin.ts';
+import { readAll } from '../io/stdin.ts';
+import { decodeRaw } from '../text/raw-text.ts';
 import { type Parameters, type Request, type Response, resultOf } from './client.ts';
 import { failure, prefixed, RequestError, V2Exit } from './errors.ts';
 import { isSimple, type KeyResponse, printResponse, type V2Node } from './output.ts';

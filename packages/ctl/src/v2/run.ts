@@ -1,12 +1,13 @@
 /** The command line of etcd's v2 API: `quoratectl v2 ...`, or any command with `ETCDCTL_API=2`. */
+
+import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../args/flags.ts';
+import { PROGRAM } from '../catalog/catalog.ts';
+import { flagLines } from '../catalog/help-text.ts';
 import { versionText } from '../commands/version.ts';
 import type { Io } from '../context.ts';
 import { CommandError } from '../exit.ts';
-import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../flags.ts';
-import { flagLines } from '../help.ts';
-import { PROGRAM } from '../registry.ts';
+import { type V2Command, v2Commands, v2Globals } from './catalog.ts';
 import { RequestError, V2Exit } from './errors.ts';
-import { type V2Command, v2Commands, v2Globals } from './registry.ts';
 
 /** @returns the exit code */
 export async function runV2(words: readonly string[], io: Io): Promise<number> {

@@ -1,11 +1,11 @@
 /** What a v2 command runs with: its command line, the streams, and a client made from the global options. */
 
 import { dialOptions } from '@quorate/proto/tls';
+import type { FlagValues } from '../args/flags.ts';
+import { discover } from '../connection/discovery.ts';
+import { readTlsFiles, trustCertFile } from '../connection/tls-files.ts';
 import type { Io } from '../context.ts';
-import { discover } from '../discovery.ts';
-import type { FlagValues } from '../flags.ts';
-import { promptPassword } from '../prompt.ts';
-import { readTlsFiles, trustCertFile } from '../tls-files.ts';
+import { promptPassword } from '../io/prompt.ts';
 import { type ClientOptions, V2Client } from './client.ts';
 import { failure, prefixed, RequestError, UnavailableError, V2Exit } from './errors.ts';
 

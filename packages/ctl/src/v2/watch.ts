@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { spawnErrorText } from '../exit.ts';
-import { interruption } from '../interrupt.ts';
+import { interruption } from '../io/interrupt.ts';
 import { failure, prefixed, V2Exit } from './errors.ts';
 import { asServerError, keyOf, keyResponseOf, pathOf } from './keys.ts';
 import { type KeyResponse, printResponse } from './output.ts';

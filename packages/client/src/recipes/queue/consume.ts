@@ -1,9 +1,9 @@
 /** The loop of a worker: it takes items while handlers are free, and settles each when its handler ends. */
 import * as v from 'valibot';
-import { checkOptions, is, type Rules } from '../../check-options.ts';
-import { localError } from '../../errors.ts';
-import { printable } from '../../printable.ts';
-import { throughOutages } from '../../waiting.ts';
+import { checkOptions, is, type Rules } from '../../base/check-options.ts';
+import { localError } from '../../base/errors.ts';
+import { printable } from '../../base/printable.ts';
+import { throughOutages } from '../../base/waiting.ts';
 import { TtlSec } from '../schemas.ts';
 import { validate } from '../validation.ts';
 import { checkDelay } from './delays.ts';

@@ -3,10 +3,10 @@
  */
 import { QUEUE_ITEM_ID } from '@quorate/proto';
 import * as v from 'valibot';
-import { checkOptions, is } from '../../check-options.ts';
-import { printable } from '../../printable.ts';
-import { between, prefix } from '../../range.ts';
-import { compare, type Op, op } from '../../txn.ts';
+import { checkOptions, is } from '../../base/check-options.ts';
+import { printable } from '../../base/printable.ts';
+import { between, prefix } from '../../base/range.ts';
+import { compare, type Op, op } from '../../kv/txn.ts';
 import type { RecipeClient } from '../client.ts';
 import { parseRecord, validate } from '../validation.ts';
 import type { QueueKeys } from './keys.ts';

@@ -1,9 +1,9 @@
 /** Delayed items wait in the order of their times. Consumers move those that are due back among the items. */
 import * as v from 'valibot';
-import { localError } from '../../errors.ts';
-import { between, type KeyRange } from '../../range.ts';
-import type { KeyValue } from '../../response.ts';
-import { compare, op } from '../../txn.ts';
+import { localError } from '../../base/errors.ts';
+import { between, type KeyRange } from '../../base/range.ts';
+import type { KeyValue } from '../../base/response.ts';
+import { compare, op } from '../../kv/txn.ts';
 import type { RecipeClient } from '../client.ts';
 import { validate } from '../validation.ts';
 import { padded, type QueueKeys } from './keys.ts';

@@ -1,4 +1,4 @@
-import { jsonField } from '../../bytes.ts';
+import { jsonField } from '../../base/bytes.ts';
 
 /** A delivery or a dead letter, as the HTTP API and the command line print it. */
 export function itemToJson({

@@ -1,14 +1,14 @@
 /** A fair work queue with at-least-once delivery. Read `keys.ts` first, and then `take.ts`. */
 import { MAX_QUEUE_BATCH } from '@quorate/proto';
-import { type Bytes, concatBytes, copyBytes, toBytes } from '../../bytes.ts';
-import { checkOptions, is } from '../../check-options.ts';
-import { localError } from '../../errors.ts';
-import { absolute } from '../../key-prefix.ts';
-import { CALL_RULES, type CallOptions } from '../../options.ts';
-import { prefix } from '../../range.ts';
-import type { KeyValue } from '../../response.ts';
-import type { Transaction } from '../../transact.ts';
-import { compare, type Op, op, type Txn } from '../../txn.ts';
+import { type Bytes, concatBytes, copyBytes, toBytes } from '../../base/bytes.ts';
+import { checkOptions, is } from '../../base/check-options.ts';
+import { localError } from '../../base/errors.ts';
+import { CALL_RULES, type CallOptions } from '../../base/options.ts';
+import { prefix } from '../../base/range.ts';
+import type { KeyValue } from '../../base/response.ts';
+import type { Transaction } from '../../data/transact.ts';
+import { absolute } from '../../kv/key-prefix.ts';
+import { compare, type Op, op, type Txn } from '../../kv/txn.ts';
 import { countRead, discard, keysRead, type RecipeClient, renew } from '../client.ts';
 import { runInClient, runOnMember } from '../procedure.ts';
 import { type ConsumeOptions, consume, type Job } from './consume.ts';

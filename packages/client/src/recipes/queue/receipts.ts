@@ -1,5 +1,5 @@
 /** A receipt names one delivery: `ID-TOKEN`, followed by `-COUNT` if that many deliveries share its lease. */
-import { localError } from '../../errors.ts';
+import { localError } from '../../base/errors.ts';
 
 export interface Receipt {
   readonly id: string;

@@ -3,11 +3,11 @@
  * only a single item from the others. Only the first waiter watches the items.
  */
 import { MAX_QUEUE_BATCH } from '@quorate/proto';
-import { checkOptions, is } from '../../check-options.ts';
-import { printable } from '../../printable.ts';
-import { between, prefix } from '../../range.ts';
-import { op } from '../../txn.ts';
-import { hasCode, throwIfAborted } from '../../waiting.ts';
+import { checkOptions, is } from '../../base/check-options.ts';
+import { printable } from '../../base/printable.ts';
+import { between, prefix } from '../../base/range.ts';
+import { hasCode, throwIfAborted } from '../../base/waiting.ts';
+import { op } from '../../kv/txn.ts';
 import {
   countRead,
   discard,

@@ -1,0 +1,89 @@
+/**
+ * Repeats a compare-and-swap until it wins. Only one attempt wins each round, so if all losers tried again at
+ * once, n callers would write n²/2 entries to the log. The callers of one client therefore take turns, and
+ * random pauses keep those of different clients apart.
+ */
+import { ClientError } from '../base/errors.ts';
+import { sleep, unlessAborted } from '../base/waiting.ts';
+import type { RecipeClient } from '../recipes/client.ts';
+
+const MAX_PAUSE_MS = 1_000;
+/** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
+const MAX_PAUSE_ATTEMPTS = 10;
+
+/** For each key, what wakes its callers, in order. The first has its turn. */
+type Lines = Map<string, Set<() => void>>;
+
+const linesOfGroup = new WeakMap<object, Lines>();
+
+/** @param attempt returns null if another caller was faster */
+export async function contend<T>(
+  client: RecipeClient,
+  key: string,
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<T | null>,
+): Promise<T> {
+  const group = client.group ?? client;
+  const lines: Lines = linesOfGroup.get(group) ?? new Map();
+  linesOfGroup.set(group, lines);
+  return untilWon(signal, attempt, (timed) => inTurn(lines, key, signal, timed));
+}
+
+/**
+ * The random pauses alone, for callers that do not know their keys beforehand.
+ * @param schedule decides when each attempt starts
+ */
+export async function untilWon<T>(
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<T | null>,
+  schedule: (timed: typeof attempt) => Promise<T | null> = (timed) => timed(),
+): Promise<T> {
+  let formerMs = 0;
+  for (let losses = 1; ; losses++) {
+    let beganMs = 0;
+    const result = await schedule(() => {
+      beganMs = performance.now();
+      return attempt();
+    });
+    if (result !== null) return result;
+    const attemptMs = performance.now() - beganMs;
+    // One slow attempt may only have met an election.
+    await backOff(losses, Math.min(attemptMs, formerMs), signal);
+    formerMs = attemptMs;
+  }
+}
+
+async function inTurn<T>(
+  lines: Lines,
+  key: string,
+  signal: AbortSignal | undefined,
+  work: () => Promise<T>,
+): Promise<T> {
+  const turn = Promise.withResolvers<void>();
+  const line = lines.get(key) ?? new Set();
+  lines.set(key, line.add(turn.resolve));
+  try {
+    if (line.size > 1) await unlessAborted(() => turn.promise, signal);
+    return await work();
+  } catch (error) {
+    // In an outage, each would otherwise wait for the timeouts of all before it.
+    const isOutage =
+      error instanceof ClientError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.status);
+    if (isOutage) for (const wake of line) wake();
+    throw error;
+  } finally {
+    line.delete(turn.resolve);
+    const [wakeNext] = line;
+    if (wakeNext === undefined) lines.delete(key);
+    else wakeNext();
+  }
+}
+
+/** Doubling the pause would starve the unlucky. */
+async function backOff(losses: number, attemptMs: number, signal: AbortSignal | undefined): Promise<void> {
+  const maxMs = Math.min(
+    (losses ** 2 * attemptMs) / 2,
+    Math.max(MAX_PAUSE_MS, MAX_PAUSE_ATTEMPTS * attemptMs),
+  );
+  await sleep(Math.random() * maxMs, signal);
+}

@@ -1,0 +1,202 @@
+/** A client's endpoints: which one takes the next call, and what is known about their connections. */
+
+import { guarded } from '../base/call-hook.ts';
+import { type ClientError, connectionFailed } from '../base/errors.ts';
+import type { Settings } from '../base/options.ts';
+import { parseAddress } from './address.ts';
+import type { Channel, ChannelState, Transport } from './transport.ts';
+
+/** How long an endpoint that a stream has left is used only if no other is connected. */
+const AVOID_MS = 10_000;
+const OBSERVED_REDIAL_MS = 250;
+
+export interface Endpoint {
+  /** As the user wrote it. */
+  readonly name: string;
+  readonly channel: Channel;
+  /** Its unanswered calls, as far as they count against the limit of `Dispatcher`. */
+  openCalls: number;
+}
+
+export interface EndpointState {
+  readonly endpoint: string;
+  readonly state: ChannelState;
+  /** Why the last attempt to connect failed, or null unless the state is `failed`. */
+  readonly failure: string | null;
+}
+
+export interface ConnectionState {
+  /** That of the best endpoint, in the order `connected`, `connecting`, `idle`, `failed`; or `closed`. */
+  readonly state: ChannelState | 'closed';
+  readonly endpoints: readonly EndpointState[];
+}
+
+/** How the transports report a connection that the server closed or reset before it spoke HTTP/2. */
+const CLOSED_EARLY = /(Failed to connect|(read|write) (ECONNRESET|EPIPE))( \([^)]*\))?/;
+const TLS_CLOSED = 'the server closed the TLS connection';
+const CERTIFICATE_REFUSED = `${TLS_CLOSED}: is the client's certificate revoked, expired or not allowed? The server's log says which`;
+
+/** A server gives no reason when it refuses a certificate that has passed the handshake. */
+function explained(failure: string, endpoint: string, { tls }: Settings): string {
+  if (!parseAddress(endpoint, tls !== undefined).secure) return failure;
+  return failure.replace(CLOSED_EARLY, tls?.cert ? CERTIFICATE_REFUSED : TLS_CLOSED);
+}
+
+const BEST_FIRST: readonly ChannelState[] = ['connected', 'connecting', 'idle', 'failed'];
+
+export class Endpoints {
+  private list: readonly Endpoint[] = [];
+  private readonly settings: Settings;
+  private readonly transport: Transport;
+  private readonly listeners = new Set<() => void>();
+  /** One at most, since all followers fall silent when their leader does. */
+  private avoided = { name: '', untilMs: 0 };
+  private next = 0;
+  private isClosed = false;
+
+  constructor(settings: Settings, transport: Transport) {
+    this.settings = settings;
+    this.transport = transport;
+    this.list = settings.endpoints.map((name) => this.open(name));
+  }
+
+  get count(): number {
+    return this.list.length;
+  }
+
+  get state(): ConnectionState {
+    if (this.isClosed) return { state: 'closed', endpoints: [] };
+    const endpoints = this.list.map(({ name, channel }): EndpointState => {
+      const { state } = channel;
+      return {
+        endpoint: name,
+        state,
+        failure: state === 'failed' ? explained(channel.failure, name, this.settings) : null,
+      };
+    });
+    return { state: BEST_FIRST.find((best) => endpoints.some(({ state }) => state === best))!, endpoints };
+  }
+
+  /** @returns what removes the listener */
+  onChange(listener: () => void): () => void {
+    this.listeners.add(listener);
+    return () => void this.listeners.delete(listener);
+  }
+
+  /** Tells a user's listener of each change, and keeps the endpoints connected. @returns what ends both */
+  observe(listener: (state: ConnectionState) => void): () => void {
+    let last = JSON.stringify(this.state);
+    // A channel that has lost its connection waits for the next call to make another.
+    const redial = setInterval(() => this.connect(), OBSERVED_REDIAL_MS);
+    redial.unref?.();
+    const remove = this.onChange(() => {
+      if (this.isClosed) clearInterval(redial);
+      const { state } = this;
+      const text = JSON.stringify(state);
+      if (text === last) return;
+      last = text;
+      guarded(() => listener(state));
+    });
+    const stop = (): void => {
+      clearInterval(redial);
+      remove();
+    };
+    if (this.isClosed) stop();
+    this.connect();
+    return stop;
+  }
+
+  /** The next connected endpoint in turn that has fewer open calls than `limit`. The others get dialled. */
+  pick(limit: number): Endpoint | undefined {
+    const { list, avoided } = this;
+    const shunned = avoided.untilMs > 0 && performance.now() < avoided.untilMs ? avoided.name : null;
+    const first = this.next++;
+    let lastResort: Endpoint | undefined;
+    let hasOthers = false;
+    for (let i = 0; i < list.length; i++) {
+      const endpoint = list[(first + i) % list.length]!;
+      if (!isConnected(endpoint)) continue;
+      hasOthers ||= endpoint.name !== shunned;
+      if (endpoint.openCalls >= limit) continue;
+      if (endpoint.name !== shunned) return endpoint;
+      lastResort = endpoint;
+    }
+    // Without an endpoint to show for it, this was nobody's turn.
+    if (hasOthers || lastResort === undefined) this.next = first;
+    return hasOthers ? undefined : lastResort;
+  }
+
+  /** The next connected endpoint after the one named, if there is another. */
+  after(name: string): Endpoint | undefined {
+    const at = this.list.findIndex((endpoint) => endpoint.name === name);
+    return [...this.list.slice(at + 1), ...this.list.slice(0, Math.max(0, at))].find(isConnected);
+  }
+
+  /** Dials every endpoint that is not connected. */
+  private connect(): void {
+    if (!this.isClosed) for (const endpoint of this.list) isConnected(endpoint);
+  }
+
+  /** Why no endpoint is connected; undefined if one is. */
+  outage(): ClientError | undefined {
+    const { state, endpoints } = this.state;
+    if (state === 'connected') return undefined;
+    return connectionFailed(
+      endpoints.map(({ endpoint, state, failure }) => ({
+        endpoint,
+        reason: failure ?? (state === 'connecting' ? 'still connecting' : 'disconnected'),
+      })),
+    );
+  }
+
+  /** Sends the next calls, such as the login for a new stream, to other endpoints. */
+  avoid(name: string): void {
+    this.avoided = { name, untilMs: performance.now() + AVOID_MS };
+  }
+
+  /** Call it when that endpoint has turned out not to serve. */
+  onUnavailable(name: string): void {
+    // An endpoint that has failed may be worse than the one that is avoided.
+    if (name !== this.avoided.name) this.avoided.untilMs = 0;
+  }
+
+  /** Whether `error` is a learner's refusal and there are other endpoints. It is then avoided. */
+  leavesLearner(error: ClientError, name: string): boolean {
+    if (error.code !== 'NOT_SUPPORTED_FOR_LEARNER' || this.count === 1) return false;
+    this.avoid(name);
+    return true;
+  }
+
+  /** Replaces the endpoints that are used beside those of the settings. */
+  setDiscovered(names: readonly string[]): void {
+    if (this.isClosed) return;
+    const given = this.list.slice(0, this.settings.endpoints.length);
+    const former = this.list.slice(given.length);
+    const discovered = names.map((name) => former.find((known) => known.name === name) ?? this.open(name));
+    this.list = [...given, ...discovered];
+    for (const endpoint of former) if (!discovered.includes(endpoint)) endpoint.channel.close();
+    this.notify();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const { channel } of this.list) channel.close();
+    this.notify();
+    this.listeners.clear();
+  }
+
+  private open(name: string): Endpoint {
+    return { name, channel: this.transport(name, this.settings, () => this.notify()), openCalls: 0 };
+  }
+
+  private notify(): void {
+    for (const listener of this.listeners) listener();
+  }
+}
+
+/** Starts connecting if it is not. */
+function isConnected({ channel }: Endpoint): boolean {
+  if (channel.state === 'connected') return true;
+  channel.connect();
+  return false;
+}
