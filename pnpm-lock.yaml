@@ -144,6 +144,9 @@ importers:
       '@quorate/ctl':
         specifier: workspace:^
         version: link:../../packages/ctl
+      '@quorate/go-compat':
+        specifier: workspace:^
+        version: link:../../packages/go-compat
       '@quorate/offline':
         specifier: workspace:^
         version: link:../../packages/offline
@@ -245,6 +248,9 @@ importers:
       '@noble/hashes':
         specifier: ^2.5.1
         version: 2.5.1
+      '@quorate/go-compat':
+        specifier: workspace:^
+        version: link:../go-compat
       '@quorate/proto':
         specifier: workspace:^
         version: link:../proto
@@ -327,6 +333,9 @@ importers:
       '@quorate/client':
         specifier: workspace:^
         version: link:../client
+      '@quorate/go-compat':
+        specifier: workspace:^
+        version: link:../go-compat
       '@quorate/proto':
         specifier: workspace:^
         version: link:../proto
@@ -343,6 +352,8 @@ importers:
       '@quorate/wal':
         specifier: workspace:^
         version: link:../wal
+
+  packages/go-compat: {}
 
   packages/grpc-server:
     dependencies:
@@ -377,6 +388,9 @@ importers:
       '@quorate/bbolt':
         specifier: workspace:^
         version: link:../bbolt
+      '@quorate/go-compat':
+        specifier: workspace:^
+        version: link:../go-compat
       '@quorate/mvcc':
         specifier: workspace:^
         version: link:../mvcc
@@ -395,6 +409,9 @@ importers:
 
   packages/proto:
     dependencies:
+      '@quorate/go-compat':
+        specifier: workspace:^
+        version: link:../go-compat
       protobufjs:
         specifier: ^8.8.1
         version: 8.8.1
@@ -460,6 +477,9 @@ importers:
       '@quorate/console':
         specifier: workspace:^
         version: link:../console
+      '@quorate/go-compat':
+        specifier: workspace:^
+        version: link:../go-compat
       '@quorate/grpc-server':
         specifier: workspace:^
         version: link:../grpc-server

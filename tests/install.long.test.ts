@@ -144,7 +144,12 @@ describe('from packed files', () => {
   test('the command line needs only the client, and says what its offline commands lack', async () => {
     const project = emptyProject('ctl');
     await npmInstall(project, ...files(/^quorate-(ctl|client|proto)-/));
-    expect(readdirSync(join(project, 'node_modules/@quorate'))).toEqual(['client', 'ctl', 'proto']);
+    expect(readdirSync(join(project, 'node_modules/@quorate'))).toEqual([
+      'client',
+      'ctl',
+      'go-compat',
+      'proto',
+    ]);
     expect(existsSync(join(project, 'node_modules/lmdb'))).toBe(false);
     expect(await run(project, 'npx', '--no', 'ctl', 'version')).toMatch(/version: \d+\.\d+\.\d+/);
     for (const line of ['snapshot status saved.db', 'wal verify data'])

@@ -67,11 +67,19 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   'packages/mvcc': ['@quorate/runtime'],
   'packages/bbolt': [],
   'packages/grpc-server': ['@quorate/runtime'],
-  'packages/proto': [],
-  'packages/client': ['@quorate/proto'],
+  'packages/go-compat': [],
+  'packages/proto': ['@quorate/go-compat'],
+  'packages/client': ['@quorate/go-compat', '@quorate/proto'],
   'packages/console': ['@quorate/client', '@quorate/proto'],
-  'packages/ctl': ['@quorate/client', '@quorate/console', '@quorate/proto', '@quorate/offline'],
+  'packages/ctl': [
+    '@quorate/go-compat',
+    '@quorate/client',
+    '@quorate/console',
+    '@quorate/proto',
+    '@quorate/offline',
+  ],
   'packages/offline': [
+    '@quorate/go-compat',
     '@quorate/bbolt',
     '@quorate/mvcc',
     '@quorate/proto',
@@ -80,6 +88,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     '@quorate/wal',
   ],
   'packages/server': [
+    '@quorate/go-compat',
     '@quorate/client',
     '@quorate/console',
     '@quorate/raft',
@@ -91,6 +100,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     '@quorate/grpc-server',
   ],
   'apps/quorate': [
+    '@quorate/go-compat',
     '@quorate/offline',
     '@quorate/server',
     '@quorate/ctl',
@@ -151,7 +161,6 @@ describe('imports', () => {
   });
 });
 
-/** The folders and top files of the server, lowest first. Each may import only those before it. */
 const SERVER_LAYERS = {
   base: [
     ...['env.ts', 'errors.ts', 'failures', 'logging', 'telemetry', 'concurrency'],
@@ -166,21 +175,30 @@ const SERVER_LAYERS = {
   wiring: ['wiring', 'server.ts', 'index.ts', 'internal.ts', 'testing.ts'],
 };
 
-describe('the layers of the server', () => {
-  const SOURCES = 'packages/server/src/';
-  const order = Object.values(SERVER_LAYERS).flat();
-  const folderOf = (path: string) => path.split('/')[0]!;
-  /** Imports of types and dynamic imports count too. */
-  const edges = all
-    .filter(({ path, isTest }) => path.startsWith(SOURCES) && !isTest)
+/** The folders and top files in each package's `src`, lowest first. Each may import only those before it. */
+const LAYERS: Record<string, readonly string[]> = {
+  server: Object.values(SERVER_LAYERS).flat(),
+};
+
+const folderOf = (path: string) => path.split('/')[0]!;
+
+/** The imports between the sources of a package. Imports of types and dynamic imports count too. */
+function importsWithin(name: string) {
+  const folder = `packages/${name}/src/`;
+  return all
+    .filter(({ path, isTest }) => path.startsWith(folder) && !isTest)
     .flatMap(({ path, text }) =>
       imports(text)
         .filter((specifier) => specifier.startsWith('.'))
         .map((specifier) => ({
-          from: relative(SOURCES, path),
-          to: relative(SOURCES, join(path, '..', specifier)),
+          from: relative(folder, path),
+          to: relative(folder, join(path, '..', specifier)),
         })),
     );
+}
+
+describe.each(Object.entries(LAYERS))('the layers of %s', (name, order) => {
+  const edges = importsWithin(name);
 
   it('every folder has a place', () => {
     const folders = new Set(edges.flatMap(({ from, to }) => [folderOf(from), folderOf(to)]));
@@ -191,6 +209,10 @@ describe('the layers of the server', () => {
     const rankOf = (path: string) => order.indexOf(folderOf(path));
     expect(edges.filter(({ from, to }) => rankOf(from) < rankOf(to))).toEqual([]);
   });
+});
+
+describe('the parts of the server', () => {
+  const edges = importsWithin('server');
 
   it('no feature imports another', () => {
     const isFeature = (path: string) => SERVER_LAYERS.features.includes(folderOf(path));
@@ -212,7 +234,7 @@ describe('the world is passed in', () => {
     /^packages\/mvcc\/src\/(backend\/|node\/)/,
     /^packages\/server\/src\/(\w+\/)?node\//,
     /^packages\/grpc-server\/src\//,
-    /^packages\/(client|console|ctl|proto|testing)\//,
+    /^packages\/(client|console|ctl|go-compat|proto|testing)\//,
     /^(apps|examples|benchmarks)\//,
   ];
   const forbidden: readonly [name: string, pattern: RegExp][] = [

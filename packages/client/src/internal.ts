@@ -4,10 +4,19 @@ export { ClientError, fromStatus, localError } from './base/errors.ts';
 export { between, type KeyRange, type KeySelector, keyAfter, prefix, toRange } from './base/range.ts';
 export { KeyValue } from './base/response.ts';
 export { throwIfAborted } from './base/waiting.ts';
+export { isContenderKey } from './concurrency/contender-key.ts';
 export { matcherOf } from './inspect/text-match.ts';
 export { Kv } from './kv/kv.ts';
 export { compare, op } from './kv/txn.ts';
 export { type ListingRead, type ListingReader, listedRange, readListing } from './recipes/listing.ts';
+export {
+  MAX_QUEUE_BATCH,
+  type ProcedureFound,
+  type ProcedureRead,
+  type ProcedureRecord,
+  type ProcedureResult,
+  procedureOf,
+} from './recipes/procedures.ts';
 export { itemToJson } from './recipes/queue/json.ts';
 export {
   checkTarget,

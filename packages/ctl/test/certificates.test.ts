@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
-import { encodePem } from '@quorate/proto/tls';
+import { encodePem } from '@quorate/go-compat/tls';
 import { TestCertificate } from '@quorate/testing';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readMetrics } from '../src/connection/metrics.ts';

@@ -1,7 +1,7 @@
 /** The new cluster that restored members will form, and this member's place in it. */
 
 import { createHash } from 'node:crypto';
-import { ValueError } from '@quorate/proto/flags';
+import { ValueError } from '@quorate/go-compat/flags';
 import type { InitialMember } from '@quorate/server/internal';
 import {
   BootstrapError,

@@ -23,17 +23,6 @@ export { etcdApi, limits, metadataKeys } from './limits.ts';
 export { methods } from './methods.ts';
 export { pipeline, RecordKind, RecordWriter, readRecords } from './pipeline.ts';
 export {
-  MAX_QUEUE_BATCH,
-  type ProcedureFound,
-  type ProcedureRead,
-  type ProcedureRecord,
-  type ProcedureResult,
-  parseCounter,
-  procedureOf,
-  QUEUE_ITEM_ID,
-} from './procedures.ts';
-export { isQueueKey } from './queue-keys.ts';
-export {
   appendOwnStatus,
   type OwnStatus,
   type QuorateStatus,

@@ -4,13 +4,14 @@
  * The layout is that of etcd's client library, so holders of either kind wait for each other. Other keys
  * under the name are passed over.
  */
-import { isQueueKey } from '@quorate/proto';
+
 import { type Bytes, concatBytes, toBytes, toText } from '../base/bytes.ts';
 import type { CallOptions } from '../base/options.ts';
 import { between, type KeyRange } from '../base/range.ts';
 import type { KeyValue } from '../base/response.ts';
 import { isHistoryLost } from '../base/waiting.ts';
 import type { Namespace } from '../namespace.ts';
+import { isContenderKey } from './contender-key.ts';
 
 /** The values come too, since etcd 3.7 leaves out the leases if it is asked for keys only. */
 const SCAN_PAGE_KEYS = 256;
@@ -40,7 +41,7 @@ export class QueueKeys {
 
   /** @param kv a key in `range` */
   includes(kv: KeyValue): boolean {
-    return isQueueKey(toText(kv.key.subarray(this.prefix.length)), kv);
+    return isContenderKey(toText(kv.key.subarray(this.prefix.length)), kv);
   }
 
   /** The oldest key, which is the holder's. */

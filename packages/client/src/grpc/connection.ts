@@ -18,8 +18,8 @@ import {
   type ServiceError,
   type VerifyOptions,
 } from '@grpc/grpc-js';
+import { dialOptions } from '@quorate/go-compat/tls';
 import { EMPTY_BYTES, metadataKeys } from '@quorate/proto';
-import { dialOptions } from '@quorate/proto/tls';
 import { type ClientError, localError } from '../base/errors.ts';
 import type { Settings, TlsOptions } from '../base/options.ts';
 import { parseAddress } from '../rpc/address.ts';

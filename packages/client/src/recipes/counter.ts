@@ -1,4 +1,3 @@
-import { parseCounter } from '@quorate/proto';
 import { checkOptions } from '../base/check-options.ts';
 import { localError } from '../base/errors.ts';
 import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
@@ -7,7 +6,8 @@ import { contend } from '../keyspace/contention.ts';
 import { op } from '../kv/txn.ts';
 import { type RecipeClient, Wait } from './client.ts';
 import { Line } from './line.ts';
-import { type ProcedureCall, type ProcedureOutcome, runInClient, runOnMember } from './procedure.ts';
+import { parseCounter } from './procedures.ts';
+import { type ProcedureCall, type ProcedureOutcome, runInClient, runOnMember } from './run-procedure.ts';
 import { Name } from './schemas.ts';
 import { validate } from './validation.ts';
 

@@ -1,7 +1,6 @@
 /** Locks and elections. Each is a line of keys `NAME/LEASE`, so they are found through the leases. */
-import { leaseName } from '@quorate/client/tools';
+import { isContenderKey, leaseName } from '@quorate/client/tools';
 import type { KeyValue } from '@quorate/client/web';
-import { isQueueKey } from '@quorate/proto';
 import { Lock } from 'lucide-preact';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -40,7 +39,7 @@ async function readLines(loading: Loading<Lines>, limit: number): Promise<Lines>
     keys.map(keyOf).flatMap((key) => {
       const slash = key.lastIndexOf('/');
       // The version is not known yet, so this takes the one that lets most keys pass.
-      const mayQueue = slash >= 0 && isQueueKey(key.slice(slash + 1), { lease: id, version: 2 });
+      const mayQueue = slash >= 0 && isContenderKey(key.slice(slash + 1), { lease: id, version: 2 });
       return mayQueue && !key.startsWith(RECIPES_PREFIX) ? key.slice(0, slash) : [];
     }),
   );
@@ -49,7 +48,7 @@ async function readLines(loading: Loading<Lines>, limit: number): Promise<Lines>
     const found = await client.kv
       .range(range, { sortBy: 'create', order: 'ascend', limit: SHOWN_ENTRIES, signal })
       .catch(nullIfDenied);
-    const entries = found?.kvs.filter((kv) => isQueueKey(keyOf(kv.key).slice(name.length + 1), kv)) ?? [];
+    const entries = found?.kvs.filter((kv) => isContenderKey(keyOf(kv.key).slice(name.length + 1), kv)) ?? [];
     return { name, entries, hasMore: found?.more ?? false };
   });
   return {

@@ -1,5 +1,5 @@
 /** Endpoints from DNS: SRV records of the service, TLS ones first. */
-import { lookUpSrvUrls, resolveSrv } from '@quorate/proto/flags';
+import { lookUpSrvUrls, resolveSrv } from '@quorate/go-compat/flags';
 import { CommandError, ExitCode } from '../exit.ts';
 
 export interface DiscoveryOptions {

@@ -4,7 +4,7 @@ import { get as httpsGet } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
 import type { TlsOptions } from '@quorate/client/core';
-import { dialOptions } from '@quorate/proto/tls';
+import { dialOptions } from '@quorate/go-compat/tls';
 import { responseTo } from './http-response.ts';
 
 export interface Scrape {

@@ -135,7 +135,7 @@ class QuickChannel implements Channel {
     const tls = this.#settings.tls ?? {};
     const [{ connect: connectSecure }, { dialOptions }] = await Promise.all([
       import('node:tls'),
-      import('@quorate/proto/tls'),
+      import('@quorate/go-compat/tls'),
     ]);
     const name = tls.serverName ?? (kind === 'unix' ? 'localhost' : host);
     const { checkServerIdentity, ...files } = dialOptions(tls);

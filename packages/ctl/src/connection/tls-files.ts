@@ -1,7 +1,7 @@
 /** Reads and validates the certificate and key files that flags and variables name. */
 import { readFileSync } from 'node:fs';
 import type { ConnectOptions } from '@quorate/client/core';
-import { parseCertificates, parsePrivateKey } from '@quorate/proto/tls';
+import { parseCertificates, parsePrivateKey } from '@quorate/go-compat/tls';
 import type { Io } from '../context.ts';
 import { badArgs, systemErrorText } from '../exit.ts';
 

@@ -1,7 +1,7 @@
 /**
  * Durations, integers, quoted strings and sizes in Go's notation and with Go's error messages, as in etcdctl.
  */
-import * as go from '@quorate/proto/flags';
+import * as go from '@quorate/go-compat/flags';
 import { decodeRaw, encodeRaw, unescapeByte } from './raw-text.ts';
 
 /** `1m30s` in milliseconds. @throws Error with Go's text */

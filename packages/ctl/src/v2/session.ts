@@ -1,6 +1,6 @@
 /** What a v2 command runs with: its command line, the streams, and a client made from the global options. */
 
-import { dialOptions } from '@quorate/proto/tls';
+import { dialOptions } from '@quorate/go-compat/tls';
 import type { FlagValues } from '../args/flags.ts';
 import { discover } from '../connection/discovery.ts';
 import { readTlsFiles, trustCertFile } from '../connection/tls-files.ts';

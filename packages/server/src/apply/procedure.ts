@@ -1,12 +1,13 @@
-/** Runs a recipe's procedure within one entry. `@quorate/proto` defines the procedures. */
-import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
+/** Runs a recipe's procedure within one entry. `@quorate/client` defines the procedures. */
+
 import {
   type ProcedureFound,
   type ProcedureRead,
   type ProcedureRecord,
   procedureOf,
-  type RunRequest,
-} from '@quorate/proto';
+} from '@quorate/client/internal';
+import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
+import type { RunRequest } from '@quorate/proto';
 import { type Access, read, write } from '../auth/access.ts';
 import { DomainError } from '../errors.ts';
 import { currentRevision, type Leases } from './kv.ts';

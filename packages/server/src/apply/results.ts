@@ -1,6 +1,7 @@
 /** The outcomes of applying operations. Services encode them as responses. */
+
+import type { ProcedureResult } from '@quorate/client/internal';
 import type { KeyRecord, RangePage, Selection } from '@quorate/mvcc';
-import type { ProcedureResult } from '@quorate/proto';
 import type { V2Outcome } from './v2/operations.ts';
 
 /** Filtered, sorted and limited. `revision` is the store's, for the header. */

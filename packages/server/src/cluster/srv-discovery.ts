@@ -7,7 +7,7 @@
  * A `-NAME` suffix on the service lets several clusters share a domain. Records carry no member names, so the
  * local member is recognised by its advertised URLs and the others are numbered.
  */
-import { lookUpSrvUrls, type ResolveSrv } from '@quorate/proto/flags';
+import { lookUpSrvUrls, type ResolveSrv } from '@quorate/go-compat/flags';
 import type { InitialMember } from '../config/member-config.ts';
 import { BootstrapError } from './bootstrap.ts';
 import { type ResolveHost, samePeerUrls } from './peer-urls.ts';

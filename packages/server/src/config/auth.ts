@@ -5,8 +5,8 @@
 import type { KeyObject } from 'node:crypto';
 import { createPublicKey, createSecretKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { parseDurationMs } from '@quorate/proto/flags';
-import { parsePrivateKey, parsePublicKey } from '@quorate/proto/tls';
+import { parseDurationMs } from '@quorate/go-compat/flags';
+import { parsePrivateKey, parsePublicKey } from '@quorate/go-compat/tls';
 import { ConfigError } from './errors.ts';
 import type { Settings } from './settings.ts';
 

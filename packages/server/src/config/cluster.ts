@@ -3,7 +3,7 @@
  * member without data, and is checked when it bootstraps or joins.
  */
 
-import { ValueError } from '@quorate/proto/flags';
+import { ValueError } from '@quorate/go-compat/flags';
 import { advertisedUrls } from './advertise.ts';
 import { type DiscoveryConfig, discoveryConfig } from './discovery.ts';
 import { ConfigError } from './errors.ts';

@@ -8,7 +8,7 @@
  * If a flag is repeated, the last value wins. Parsing stops at the first positional argument.
  */
 
-import { ValueError } from '@quorate/proto/flags';
+import { ValueError } from '@quorate/go-compat/flags';
 import { redactUrls } from '../logging/redact.ts';
 import { type Flag, findFlag, OBSOLETE_FLAGS } from './flags.ts';
 import { withReplacement } from './removed.ts';

@@ -8,7 +8,7 @@
  * as it has nanoseconds, and so starts but never compacts. Negative values are refused.
  */
 
-import { parseDurationMs, ValueError } from '@quorate/proto/flags';
+import { parseDurationMs, ValueError } from '@quorate/go-compat/flags';
 import { ConfigError } from './errors.ts';
 
 export type CompactionPolicy =

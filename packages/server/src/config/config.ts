@@ -1,7 +1,7 @@
 /** Validates the settings and turns them into a `ServerConfig`, which `server.ts` runs. */
 
+import { ValueError } from '@quorate/go-compat/flags';
 import { defaultLimits } from '@quorate/grpc-server';
-import { ValueError } from '@quorate/proto/flags';
 import { dataDirectoryOf } from '../data-folder/data-folder.ts';
 import { advertisedUrls } from './advertise.ts';
 import { adviceOn } from './advice.ts';

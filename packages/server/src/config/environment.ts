@@ -5,7 +5,7 @@
  * warning.
  */
 
-import { ValueError } from '@quorate/proto/flags';
+import { ValueError } from '@quorate/go-compat/flags';
 import { ConfigError } from './errors.ts';
 import { FLAGS, OBSOLETE_FLAGS, variableOf } from './flags.ts';
 import { withReplacement } from './removed.ts';

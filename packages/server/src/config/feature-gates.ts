@@ -1,5 +1,5 @@
 /** The switches of `--feature-gates`. */
-import { parseBool, ValueError } from '@quorate/proto/flags';
+import { parseBool, ValueError } from '@quorate/go-compat/flags';
 import { ConfigError } from './errors.ts';
 
 interface FeatureGate {

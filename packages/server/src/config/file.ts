@@ -7,7 +7,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
-import { ValueError } from '@quorate/proto/flags';
+import { ValueError } from '@quorate/go-compat/flags';
 import { ConfigError } from './errors.ts';
 import { FLAGS, type Flag, findFlag } from './flags.ts';
 import { withReplacement } from './removed.ts';

@@ -1,7 +1,7 @@
 /** The parsed value of every flag, from whichever source, and whether it was given explicitly. */
 
+import { parseBool, parseDurationMs, parseInteger, ValueError } from '@quorate/go-compat/flags';
 import { clampToSafeInteger } from '@quorate/proto';
-import { parseBool, parseDurationMs, parseInteger, ValueError } from '@quorate/proto/flags';
 import { parseOrigin } from './browser-access.ts';
 import { CHOICES, FLAGS, type Flag, type FlagName, findFlag } from './flags.ts';
 import { type EndpointUrl, parseUrls } from './urls.ts';

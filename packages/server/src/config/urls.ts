@@ -7,7 +7,7 @@
  */
 
 import { isIP } from 'node:net';
-import { ValueError } from '@quorate/proto/flags';
+import { ValueError } from '@quorate/go-compat/flags';
 import { ConfigError } from './errors.ts';
 
 export interface EndpointUrl {

@@ -1,6 +1,7 @@
 /** Reads and writes the keys of a discovery service, which is any etcd or Quorate cluster. */
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
+import { type DialOptions, dialOptions } from '@quorate/go-compat/tls';
 import { Status } from '@quorate/grpc-server';
 import {
   AuthenticateRequest,
@@ -11,7 +12,6 @@ import {
   RangeResponse,
   services,
 } from '@quorate/proto';
-import { type DialOptions, dialOptions } from '@quorate/proto/tls';
 import { BootstrapError } from '../cluster/bootstrap.ts';
 import type { DiscoveryKey, DiscoveryService } from '../cluster/discovery.ts';
 import type { DiscoveryConfig } from '../config/discovery.ts';

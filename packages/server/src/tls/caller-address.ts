@@ -5,7 +5,7 @@
  */
 import type { X509Certificate } from 'node:crypto';
 import { lookup, lookupService, reverse } from 'node:dns/promises';
-import { alternativeNames, coversHost } from '@quorate/proto/tls';
+import { alternativeNames, coversHost } from '@quorate/go-compat/tls';
 
 export interface Resolver {
   addressesOf(name: string): Promise<readonly string[]>;

@@ -5,7 +5,7 @@
  */
 import { constants, type X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
-import { type KeyPair, parseBundle, parseKeyPair } from '@quorate/proto/tls';
+import { type KeyPair, parseBundle, parseKeyPair } from '@quorate/go-compat/tls';
 import type { KeyPairFiles, TlsConfig } from '../config/tls.ts';
 import type { Env, Timer } from '../env.ts';
 import { ThrottledLog } from '../logging/throttled-log.ts';

@@ -7,7 +7,7 @@
  * The DER is walked by hand because this runs on the event loop: the ASN.1 library builds a full tree, which
  * takes about 100 ms for 2,000 entries, and by default refuses a list of 10,000.
  */
-import { decodePem } from '@quorate/proto/tls';
+import { decodePem } from '@quorate/go-compat/tls';
 
 const INTEGER = 0x02;
 const BIT_STRING = 0x03;

@@ -4,8 +4,8 @@
  */
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { coversHost, isSelfIssued, mayIssue, signedChain } from '@quorate/go-compat/tls';
 import { commonNameIn } from '@quorate/grpc-server';
-import { coversHost, isSelfIssued, mayIssue, signedChain } from '@quorate/proto/tls';
 import type { TlsConfig } from '../config/tls.ts';
 import type { CredentialSource } from './credentials.ts';
 import { serialOf } from './crl.ts';

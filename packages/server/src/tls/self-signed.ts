@@ -1,6 +1,6 @@
 /** The certificate of `--auto-tls` and `--peer-auto-tls`: generated once and kept in the data folder. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
-import { parseKeyPair } from '@quorate/proto/tls';
+import { parseKeyPair } from '@quorate/go-compat/tls';
 import type { KeyPairFiles, SelfSignedOptions } from '../config/tls.ts';
 import type { Env } from '../env.ts';
 import { isMemoryRefusal } from '../errors.ts';

@@ -1,8 +1,8 @@
 /** Translates the server's configuration into that of the member, of HTTP and of the gRPC transport. */
 
 import { totalmem } from 'node:os';
+import { resolveSrv } from '@quorate/go-compat/flags';
 import { defaultLimits, type Limits } from '@quorate/grpc-server';
-import { resolveSrv } from '@quorate/proto/flags';
 import { BootstrapError } from '../cluster/bootstrap.ts';
 import { discoverCluster } from '../cluster/discovery.ts';
 import { discoverBySrv } from '../cluster/srv-discovery.ts';

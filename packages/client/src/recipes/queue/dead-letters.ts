@@ -1,13 +1,14 @@
 /**
  * Dead letters are items that consumers have given up on. They stay until somebody revives or discards them.
  */
-import { QUEUE_ITEM_ID } from '@quorate/proto';
+
 import * as v from 'valibot';
 import { checkOptions, is } from '../../base/check-options.ts';
 import { printable } from '../../base/printable.ts';
 import { between, prefix } from '../../base/range.ts';
 import { compare, type Op, op } from '../../kv/txn.ts';
 import type { RecipeClient } from '../client.ts';
+import { QUEUE_ITEM_ID } from '../procedures.ts';
 import { parseRecord, validate } from '../validation.ts';
 import type { QueueKeys } from './keys.ts';
 

@@ -12,7 +12,7 @@
  *     waiters/PLACE    one per waiting consumer; see `../line.ts`
  *
  * An item's value is under exactly one of `items/`, `delayed/` and `dead/`, and moves in one transaction. A
- * delivery does not move it, so redelivery is just the expiry of a claim. `@quorate/proto` has the procedure
+ * delivery does not move it, so redelivery is just the expiry of a claim. `procedures.ts` has the procedure
  * that writes the claims.
  */
 import { Name } from '../schemas.ts';

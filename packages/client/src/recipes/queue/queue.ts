@@ -1,5 +1,5 @@
 /** A fair work queue with at-least-once delivery. Read `keys.ts` first, and then `take.ts`. */
-import { MAX_QUEUE_BATCH } from '@quorate/proto';
+
 import { type Bytes, concatBytes, copyBytes, toBytes } from '../../base/bytes.ts';
 import { checkOptions, is } from '../../base/check-options.ts';
 import { localError } from '../../base/errors.ts';
@@ -10,7 +10,8 @@ import type { Transaction } from '../../data/transact.ts';
 import { absolute } from '../../kv/key-prefix.ts';
 import { compare, type Op, op, type Txn } from '../../kv/txn.ts';
 import { countRead, discard, keysRead, type RecipeClient, renew } from '../client.ts';
-import { runInClient, runOnMember } from '../procedure.ts';
+import { MAX_QUEUE_BATCH } from '../procedures.ts';
+import { runInClient, runOnMember } from '../run-procedure.ts';
 import { type ConsumeOptions, consume, type Job } from './consume.ts';
 import {
   burial,

@@ -2,7 +2,7 @@
  * Waits for items and claims them. The n-th waiter is due the n-th unclaimed item, so one that has died keeps
  * only a single item from the others. Only the first waiter watches the items.
  */
-import { MAX_QUEUE_BATCH } from '@quorate/proto';
+
 import { checkOptions, is } from '../../base/check-options.ts';
 import { printable } from '../../base/printable.ts';
 import { between, prefix } from '../../base/range.ts';
@@ -19,7 +19,8 @@ import {
   type WaitOptions,
 } from '../client.ts';
 import { Line, type Standing } from '../line.ts';
-import { runInClient, runOnMember } from '../procedure.ts';
+import { MAX_QUEUE_BATCH } from '../procedures.ts';
+import { runInClient, runOnMember } from '../run-procedure.ts';
 import { TtlSec } from '../schemas.ts';
 import { validate } from '../validation.ts';
 import { moveDueItems, parseDelayed } from './delays.ts';

@@ -3,6 +3,7 @@
  * responds with the list after it has been applied here. Headers carry no revision (sem-003).
  */
 
+import { ValueError } from '@quorate/go-compat/flags';
 import type { UnaryCall } from '@quorate/grpc-server';
 import {
   type MemberAddRequest,
@@ -11,7 +12,6 @@ import {
   MemberListResponse,
   services,
 } from '@quorate/proto';
-import { ValueError } from '@quorate/proto/flags';
 import { parseUrl } from '../../config/urls.ts';
 import type { ServedMember } from '../../member/views.ts';
 import type { MemberInfo } from '../../membership/members.ts';

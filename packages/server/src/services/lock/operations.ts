@@ -1,7 +1,8 @@
 /** The few operations that locks and elections are made of. */
 import { Buffer } from 'node:buffer';
+import { isContenderKey } from '@quorate/client/internal';
 import type { KeyRecord } from '@quorate/mvcc';
-import { isQueueKey, Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
+import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
 import type { Compare, DeleteRangeOperation, PutOperation, TxnStep } from '../../apply/operations.ts';
 import { keyText } from '../../apply/range.ts';
 
@@ -25,7 +26,7 @@ export function queueKeyOf(prefix: Uint8Array, lease: bigint): Uint8Array {
 /** Whether a record under `prefix` stands in its queue. Other keys there are data, or of a longer name. */
 export function isInQueue(prefix: Uint8Array, record: Pick<KeyRecord, 'key' | 'lease' | 'version'>): boolean {
   // Without a lease, the key need not be loaded.
-  return record.lease !== 0n && isQueueKey(keyText(record.key.subarray(prefix.length)), record);
+  return record.lease !== 0n && isContenderKey(keyText(record.key.subarray(prefix.length)), record);
 }
 
 /** Compares the key's create revision; 0 means that it does not exist. */

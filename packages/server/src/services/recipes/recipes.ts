@@ -1,6 +1,8 @@
 /** The Recipes service, which proposes a procedure. `../../apply/procedure.ts` runs it. */
+
+import { MAX_QUEUE_BATCH } from '@quorate/client/internal';
 import type { UnaryCall } from '@quorate/grpc-server';
-import { MAX_QUEUE_BATCH, type RunRequest, RunResponse, services } from '@quorate/proto';
+import { type RunRequest, RunResponse, services } from '@quorate/proto';
 import type { ServedMember } from '../../member/views.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, proposeFor, type Route, refuse, unaryRoute } from '../unary.ts';

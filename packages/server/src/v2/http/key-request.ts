@@ -1,7 +1,7 @@
 /**
  * The parameters of `/v2/keys`. They are checked in etcd's order, which decides the error that is reported.
  */
-import { parseBool } from '@quorate/proto/flags';
+import { parseBool } from '@quorate/go-compat/flags';
 import { inOrderPath, isValidPath, MAX_PATH_BYTES, MAX_PATH_DEPTH } from '../../apply/v2/layout.ts';
 import { NO_TTL, type WriteAction } from '../../apply/v2/operations.ts';
 import { KeyError } from '../errors.ts';

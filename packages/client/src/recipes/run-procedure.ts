@@ -1,18 +1,13 @@
-/** Runs a procedure of `@quorate/proto`: on a member if it can, and otherwise here, with a transaction. */
-import {
-  type ProcedureFound,
-  type ProcedureRead,
-  type ProcedureResult,
-  procedureOf,
-  type RunRequest,
-  services,
-} from '@quorate/proto';
+/** Runs a procedure of `procedures.ts`: on a member if it can, and otherwise here, with a transaction. */
+
+import { type RunRequest, services } from '@quorate/proto';
 import { toBytes } from '../base/bytes.ts';
 import { ClientError, localError } from '../base/errors.ts';
 import { between } from '../base/range.ts';
 import { hasCode, isHistoryLost, unlessAborted } from '../base/waiting.ts';
 import { compare, type Op, op } from '../kv/txn.ts';
 import { countRead, keysRead, type RecipeClient } from './client.ts';
+import { type ProcedureFound, type ProcedureRead, type ProcedureResult, procedureOf } from './procedures.ts';
 
 export interface ProcedureCall extends Partial<Omit<RunRequest, 'key'>> {
   readonly key: string;

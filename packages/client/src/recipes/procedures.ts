@@ -7,7 +7,7 @@
  * Members must agree on the effect of an entry. So a released procedure never changes what it writes, and a
  * new one needs a feature level.
  */
-import type { CounterAdd, QueueAck, QueueClaim, QueueDelivery, RunRequest } from './gen/messages.ts';
+import type { CounterAdd, QueueAck, QueueClaim, QueueDelivery, RunRequest } from '@quorate/proto';
 
 /** Every name in a procedure is what follows the request's `key`. */
 export interface ProcedureRead {
@@ -81,7 +81,7 @@ function* addToCounter({ delta }: CounterAdd): Procedure {
 
 /**
  * Claims the oldest unclaimed items, after leaving one for each waiter that is ahead in the line. The keys
- * are described in the client's `recipes/queue/keys.ts`.
+ * are described in `queue/keys.ts`.
  */
 function* claimItems({ limit, lease, place }: QueueClaim): Procedure {
   const [cursor, waiters] = yield [

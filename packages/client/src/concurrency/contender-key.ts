@@ -1,16 +1,19 @@
 /**
- * Which keys under `NAME/` stand in the queue of a lock or election. Clients and members must agree on it.
+ * Says which keys under `NAME/` contend for a lock or an election. Clients and members must agree on it.
  */
 
 /** The length of a lease id that a server has chosen, in hexadecimal. */
 const CHOSEN_ID = /^[0-9a-f]{14,16}$/;
 
 /**
- * A key stands in the queue if it is named after the lease that it is attached to. Other keys under the name
+ * A key contends if it is named after the lease that it is attached to. Other keys under the name
  * are data, or belong to a lock with a longer name.
  * @param suffix what follows `NAME/`
  */
-export function isQueueKey(suffix: string, { lease, version }: { lease: bigint; version: number }): boolean {
+export function isContenderKey(
+  suffix: string,
+  { lease, version }: { lease: bigint; version: number },
+): boolean {
   if (lease === 0n) return false;
   // Go's client and the Lock service write the id in hexadecimal, and npm's `etcd3` in decimal.
   if (suffix === lease.toString(16) || suffix === lease.toString()) return true;
