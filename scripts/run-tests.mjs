@@ -1,9 +1,6 @@
 // Runs vitest and closes with one line that machines and people can read: `N passed, N failed, N skipped`.
 //
-// Without arguments, it leaves out the project `slow` of vitest.config.ts.
-//
-// With QUORATE_LONG=1 the long runs (*.long.test.ts: simulation, faults, crash images at full size) are run
-// instead of the quick tests. QUORATE_TEST_SCALE multiplies the work of every randomised or long test.
+// Without arguments, it runs the quick tests. CONTRIBUTING.md has the other tiers.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +11,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const bin = join(root, 'node_modules', '.bin');
 const scratch = mkdtempSync(join(tmpdir(), 'quorate-tests-'));
 const report = join(scratch, 'report.json');
-const selection = process.argv.length > 2 ? process.argv.slice(2) : ['--project=!slow'];
+const selection = process.argv.length > 2 ? process.argv.slice(2) : ['--project=quick:*'];
 
 const { status } = spawnSync(
   join(bin, 'vitest'),

@@ -2,7 +2,7 @@
  * Authentication beside the real etcd: 8,000 random requests by random callers, over gRPC and through the
  * gateway; tokens of each program accepted by the other; snapshots with users in both directions.
  *
- * `DIFFERENTIAL_SEED=...` replays a run; `QUORATE_TEST_SCALE` multiplies the number of histories.
+ * `QUORATE_SEED=...` replays a run; `QUORATE_TEST_SCALE` multiplies the number of histories.
  */
 import { execFile } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
@@ -23,7 +23,7 @@ import { whenVersioned } from './versioned.ts';
 const HISTORIES = Math.ceil(4 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 /** A shorter history may end before its users have any permissions. */
 const REQUESTS = 1_000;
-const seed = process.env.DIFFERENTIAL_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
+const seed = process.env.QUORATE_SEED ?? '1';
 const ROOT = { name: 'root', password: PASSWORDS[0] };
 const key = Buffer.from('k');
 
@@ -104,7 +104,7 @@ class Side {
   }
 }
 
-describe.skipIf(findEtcd() === null)(`authentication beside etcd (DIFFERENTIAL_SEED=${seed})`, () => {
+describe.skipIf(findEtcd() === null)(`authentication beside etcd (QUORATE_SEED=${seed})`, () => {
   async function history(number: number): Promise<void> {
     const random = new Random(`${seed}/${number}`);
     const sides = [new Side(await start(startQuorate)), new Side(await start(startEtcd))];

@@ -1,6 +1,7 @@
 /**
  * Requests on which we deliberately differ from etcd, in the resulting state or the returned keys. The
- * comparison runs exclude them. `docs/compatibility.md` lists them, and `compatibility.test.ts` tests them.
+ * comparison runs exclude them. `docs/compatibility.md` lists them, and `compatibility.slow.test.ts` tests
+ * them.
  */
 import type { Fields } from './build.ts';
 import type { Step } from './exchange.ts';

@@ -1,7 +1,7 @@
 /**
  * The same random requests to us and to the real etcd: 20,000 in every run, from a printed seed.
  *
- * `DIFFERENTIAL_SEED=...` replays one; `QUORATE_TEST_SCALE` multiplies the number.
+ * `QUORATE_SEED=...` replays one; `QUORATE_TEST_SCALE` multiplies the number.
  */
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { describe, expect, it } from 'vitest';
@@ -17,9 +17,9 @@ if (!installed) console.warn('SKIPPED: the real etcd could not be built, so noth
 
 const HISTORIES = Math.ceil(10 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const REQUESTS = 2_000;
-const seed = process.env.DIFFERENTIAL_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
+const seed = process.env.QUORATE_SEED ?? '1';
 
-describe.skipIf(!installed)(`random requests, same answers as etcd (DIFFERENTIAL_SEED=${seed})`, () => {
+describe.skipIf(!installed)(`random requests, same answers as etcd (QUORATE_SEED=${seed})`, () => {
   it.each(Array.from({ length: HISTORIES }, (_, number) => number))(
     'history %i',
     { timeout: 300_000 },

@@ -14,7 +14,7 @@ import { type Plain, plain } from './normalise.ts';
 const installed = findEtcd() !== null;
 if (!installed) console.warn('SKIPPED: the real etcd could not be built, so nothing was compared with it');
 
-const seed = process.env.DIFFERENTIAL_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
+const seed = process.env.QUORATE_SEED ?? '1';
 const ROUNDS = Math.ceil(12 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const WRITES = 120;
 const WATCHES = 25;
@@ -86,7 +86,7 @@ class Observer {
   }
 }
 
-describe.skipIf(!installed)(`same watches, same events as etcd (DIFFERENTIAL_SEED=${seed})`, () => {
+describe.skipIf(!installed)(`same watches, same events as etcd (QUORATE_SEED=${seed})`, () => {
   let processes: ServerProcess[] = [];
   let endpoints: [Endpoint, Endpoint];
   beforeAll(async () => {

@@ -25,7 +25,7 @@ import { queueWorkload, workerWorkload } from './queue-workloads.ts';
 import { currentSrvTargets, eventually, http, startTarget } from './support.ts';
 import { type Bed, Loops, now, numberWorkload, TTL_SEC, unanswered, type Workload } from './workload.ts';
 
-const SEED = process.env.QUORATE_SEED ?? String(Date.now());
+const SEED = process.env.QUORATE_SEED ?? '1';
 const ROUNDS = Math.ceil(Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const PLAN = ['kill-leader', 'pause-leader-3x', 'partition-leader', 'partition-follower', 'kill-all'];
 /** The TTL, the election timeout that a new leader adds to it, and room for a loaded machine. */

@@ -1,6 +1,6 @@
 /**
  * What users of etcd reported, asked of both programs with inputs of our own. The longer ones are in
- * `lives.long.test.ts`.
+ * `lives.release.test.ts`.
  */
 import { findEtcd, type ServerKind } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,8 +1,12 @@
 /** Runs before every test file. */
 import * as fc from 'fast-check';
 
-// Otherwise `maxLength: 700` is only a cap, and about ten items are drawn.
-fc.configureGlobal({ defaultSizeToMaxWhenMaxSpecified: true });
+fc.configureGlobal({
+  // A run is a function of the commit, unless it is given another seed.
+  seed: Number(process.env.QUORATE_SEED ?? 1),
+  // Otherwise `maxLength: 700` is only a cap, and about ten items are drawn.
+  defaultSizeToMaxWhenMaxSpecified: true,
+});
 
 // Keeps the AWS SDK away from AWS and from the developer's account, also in the processes that tests start.
 for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];

@@ -1,4 +1,6 @@
-/** Archives a data folder in the current format for `formats.test.ts`. Run it once for each new format. */
+/**
+ * Archives a data folder in the current format for `formats.slow.test.ts`. Run it once for each new format.
+ */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

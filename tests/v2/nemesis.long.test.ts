@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type Call, check } from './checker.ts';
 import { ask, eventsOf, open, SCALE, type V2Event, type V2Node } from './support.ts';
 
-const seed = process.env.QUORATE_SEED ?? `${Date.now()}`;
+const seed = process.env.QUORATE_SEED ?? '1';
 const PATIENCE = { timeout: 120_000 };
 /** Writers wait for the slowest watcher, so that none has a reason to fall out of the history. */
 const MAX_LEAD = 700;

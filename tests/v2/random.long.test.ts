@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { compareRandomRequests, Pair } from './differential.ts';
 import { hasOldEtcd, SCALE } from './support.ts';
 
-const seed = process.env.QUORATE_SEED ?? `${Date.now()}`;
+const seed = process.env.QUORATE_SEED ?? '1';
 const count = 10_000 * Math.max(1, SCALE);
 
 it.skipIf(!hasOldEtcd)(`${count} random v2 requests get etcd's answers (QUORATE_SEED=${seed})`, async () => {

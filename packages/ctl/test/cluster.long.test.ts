@@ -7,9 +7,7 @@ import { CLIENT, Cluster, findEtcd } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ours } from './harness.ts';
 
-/** A cluster is slow to settle, so the real etcd is used only in long runs. */
-const both = process.env.QUORATE_LONG === '1' && findEtcd() !== null;
-const kinds = both ? ['quorate', 'etcd'] : ['quorate'];
+const kinds = findEtcd() !== null ? ['quorate', 'etcd'] : ['quorate'];
 
 describe.each(kinds)('a cluster of three: %s', (kind) => {
   let cluster: Cluster;

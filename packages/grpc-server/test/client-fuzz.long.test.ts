@@ -13,7 +13,7 @@ import { FakeServer } from './support/fake-server.ts';
 import { below, type Random, seededRandom } from './support/random.ts';
 import { data, frame, headers, message, setting, settings, uint32 } from './support/raw-peer.ts';
 
-const seed = Number(process.env.FUZZ_SEED ?? 7540);
+const seed = Number(process.env.QUORATE_SEED ?? 7540);
 const head = (streamId: number) =>
   headers(streamId, [
     [':status', '200'],

@@ -1,8 +1,8 @@
 /**
  * What RFC 9113 and RFC 7541 demand of a server, as bytes to send and what must come of them.
  *
- * The list covers what conformance tools of the h2spec kind check, section by section. `conformance.test.ts`
- * runs each case whole and cut at random places.
+ * The list covers what conformance tools of the h2spec kind check, section by section.
+ * `conformance.slow.test.ts` runs each case whole and cut at random places.
  */
 import { encodeLiteral, type FieldPair } from '../src/hpack/encoder.ts';
 import { CLIENT_PREFACE, ErrorCode as E, FrameType as T } from '../src/http2/frame.ts';

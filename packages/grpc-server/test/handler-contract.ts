@@ -1,6 +1,6 @@
 /**
- * The contract of a transport that serves a handler table. `handler-contract.test.ts` runs it with the same
- * client over our transport and over @grpc/grpc-js, so that a handler cannot tell them apart.
+ * The contract of a transport that serves a handler table. `handler-contract.slow.test.ts` runs it with the
+ * same client over our transport and over @grpc/grpc-js, so that a handler cannot tell them apart.
  */
 import * as grpc from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

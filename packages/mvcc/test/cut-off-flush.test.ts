@@ -103,8 +103,8 @@ class World {
 }
 
 test('what a start finds does not depend on where flushes and merges were cut off', () => {
-  const seed = Number(process.env.MVCC_SEED ?? Date.now() % 2 ** 31);
-  console.info(`MVCC_SEED=${seed}`);
+  const seed = Number(process.env.QUORATE_SEED ?? 1);
+  console.info(`QUORATE_SEED=${seed}`);
   let most = 0;
   for (let run = 0; run < 8; run++) {
     const world = new World(seed + run);

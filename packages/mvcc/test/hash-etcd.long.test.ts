@@ -16,7 +16,7 @@ import { bytesOf } from './model/model-store.ts';
 
 const etcdctl = findEtcd('etcdctl') ?? 'etcdctl';
 const found = findEtcd() !== null;
-const seed = Number(process.env.MVCC_SEED ?? 20261121);
+const seed = Number(process.env.QUORATE_SEED ?? 20261121);
 
 type Op = { op: 'put'; key: string; value: string } | { op: 'del'; key: string; end: string | null };
 type Step = { ops: Op[] } | { compact: number };

@@ -9,7 +9,7 @@ import type { StoreLimits } from '../src/options.ts';
 import { type MvccStore, openStore } from '../src/store.ts';
 import type { PageOptions } from '../src/types.ts';
 
-const seed = Number(process.env.MVCC_SEED ?? 20261121);
+const seed = Number(process.env.QUORATE_SEED ?? 20261121);
 const KEYS = 3_000;
 
 /** Numbers in [0, below), the same for the same seed. */

@@ -26,8 +26,8 @@ async function expectIntact(folder: string, spoken: Spoken): Promise<void> {
  */
 const OUT_OF_REACH = ['raftBeforeLeaderSend', 'raftBeforeFollowerSend', 'walBeforeRepair'];
 /**
- * Failpoints of snapshot installation, which a single member never does. `cluster/snapshots.test.ts` covers
- * power loss there, and the store's `test/crash/kill.long.test.ts` covers SIGKILL.
+ * Failpoints of snapshot installation, which a single member never does. `cluster/snapshots.slow.test.ts`
+ * covers power loss there, and the store's `test/crash/kill.long.test.ts` covers SIGKILL.
  */
 const IN_SNAPSHOTS = /^install|^mvcc(Before|After)Install|^mvccAfterReceive$/;
 /** Visited once, before there is anything to acknowledge. */

@@ -1,4 +1,5 @@
-/** A whole server with connection threads. `QUORATE_TEST_THREADS=2` runs any other suite with them too. */
+/** A whole server with connection threads. */
+
 import { execFileSync } from 'node:child_process';
 import { channel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
@@ -6,7 +7,9 @@ import { readSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { request as httpsRequest } from 'node:https';
 import { Session } from 'node:inspector';
+import { syncBuiltinESMExports } from 'node:module';
 import { connect as connectTcp, type Socket } from 'node:net';
+import os from 'node:os';
 import { createInterface } from 'node:readline';
 import { type Duplex, PassThrough, type Readable, type Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -34,7 +37,8 @@ import {
   serve,
 } from './tls/support.ts';
 
-vi.mock('node:os', async (original) => ({ ...(await original<object>()), availableParallelism: () => 8 }));
+os.availableParallelism = () => 8;
+syncBuiltinESMExports();
 
 async function start(flags: Flags = {}) {
   const workers: Worker[] = [];
@@ -352,7 +356,6 @@ test('long before that, the member is live but not ready, and new connections av
 });
 
 test('a thread that hangs while it starts on demand leaves the connections to the main thread', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const pulse = takeOverPulse();
   const { server, port, workers } = await start({ 'transport-threads': '-1' });
   await openConnections(port, 1);
@@ -393,7 +396,6 @@ test('a thread falls silent while the main thread hangs, so that clients leave; 
 });
 
 test('by default the first connection starts no thread, and the others are spread over two', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { port, workers, metrics } = await start({ 'transport-threads': '-1' });
   const counts: number[] = [];
   for (let index = 0; index < 5; index++) {
@@ -407,7 +409,6 @@ test('by default the first connection starts no thread, and the others are sprea
 });
 
 test('plain HTTP/1 and probes of the port neither start a thread, nor take the place of the first client', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { port, workers } = await start({ 'transport-threads': '-1' });
   for (let index = 0; index < 3; index++) {
     const socket = connectTcp(port, '127.0.0.1');
@@ -421,7 +422,6 @@ test('plain HTTP/1 and probes of the port neither start a thread, nor take the p
 });
 
 test('a thread gets all that its connection had sent while the thread started', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { port, workers } = await start({ 'transport-threads': '-1' });
   await openConnections(port, 1);
   const value = Buffer.alloc(300_000, 'v').toString('base64');
@@ -447,7 +447,6 @@ test('a connection that Node refuses to move is served by the main thread', asyn
 });
 
 test('a silent connection goes to a thread after a while, and a stop closes one that has not', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { server, port, workers } = await start({ 'transport-threads': '-1' });
   await openConnections(port, 1);
   const slow = connectTcp(port, '127.0.0.1');
@@ -465,7 +464,6 @@ test('a silent connection goes to a thread after a while, and a stop closes one 
 });
 
 test('a restart loads its threads during recovery, and ends those that no client has needed', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const flags = { 'transport-threads': '-1', 'data-dir': newPath() };
   await (await start(flags)).server.stop();
   const { port, workers } = await start(flags);
@@ -506,7 +504,6 @@ test.each([
   { shares: [0.9, 0.1], quietConnections: 2 * CROWD - 2 },
   { shares: [0.9, 0.9], quietConnections: 0 },
 ])('a third thread starts when both others are crowded or busy: %j', async ({ shares, quietConnections }) => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { port, workers } = await start({ 'transport-threads': '-1' });
   await openConnections(port, 3);
   for (const [index, worker] of workers.entries()) pretendBusyShare(worker, shares[index]!);
@@ -517,7 +514,6 @@ test.each([
 });
 
 test('neither a stop nor a failed start leaves a spare thread behind', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const flags = { 'transport-threads': '-1', 'data-dir': newPath() };
   await (await start(flags)).server.stop();
   const { server, workers } = await start(flags);
@@ -528,7 +524,6 @@ test('neither a stop nor a failed start leaves a spare thread behind', async () 
 });
 
 test('a thread that starts on demand knows what was revoked before', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const [good, revoked] = [ca.issue('good'), ca.issue('revoked')];
   const crl = save(ca.revocationList([]));
   const { address, workers } = await start({
@@ -551,7 +546,6 @@ test('a thread that starts on demand knows what was revoked before', async () =>
 });
 
 test('a thread that fails to start on demand leaves the connections to the main thread', async () => {
-  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { port, lines } = await start({ 'transport-threads': '-1' });
   const kill = (worker: Worker) => void (worker.threadName === 'quorate-clients' && worker.terminate());
   process.on('worker', kill);

@@ -1,4 +1,4 @@
-/** The cases of `compatibility.test.ts`, in the order of the page. Each uses keys of its own. */
+/** The cases of `compatibility.slow.test.ts`, in the order of the page. Each uses keys of its own. */
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { type Init, services } from '@quorate/proto';
 import { b, compact, type Fields, grant, hashKv, op, put, range, txn } from '../build.ts';

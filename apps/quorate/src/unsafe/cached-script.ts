@@ -12,7 +12,7 @@
  *
  * Fallback: The script is compiled from its source if the cache is missing or V8 rejects it.
  *
- * Test: `test/cached-script.test.ts` fails if V8 no longer accepts such a cache.
+ * Test: `test/cached-script.slow.test.ts` fails if V8 no longer accepts such a cache.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

@@ -10,7 +10,7 @@
  *
  * Fallback: None is needed, because it stands in for Node's loader through public functions only.
  *
- * Test: `test/lazy-parts.test.ts` fails if these functions change.
+ * Test: `test/lazy-parts.slow.test.ts` fails if these functions change.
  */
 import { openSync, readSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -8,8 +8,8 @@
  *
  * Fallback: V8 prints a warning for a flag that it does not know, and goes on with its own policy.
  *
- * Test: `test/v8-flags.test.ts` fails if a flag has lost its effect, and `test/young-buffers.test.ts` does so
- * for `scavenge`.
+ * Test: `test/v8-flags.slow.test.ts` fails if a flag has lost its effect, and
+ * `test/young-buffers.slow.test.ts` does so for `scavenge`.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

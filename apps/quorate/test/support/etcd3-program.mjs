@@ -1,4 +1,4 @@
-// What a user of npm's etcd3 would write; run by clients.test.ts in a process of its own.
+// What a user of npm's etcd3 would write; run by clients.slow.test.ts in a process of its own.
 import assert from 'node:assert/strict';
 import { Etcd3 } from 'etcd3';
 

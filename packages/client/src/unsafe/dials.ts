@@ -11,7 +11,7 @@
  * Fallback: If grpc-js drops the signal, an attempt lasts until the kernel gives up. The version of grpc-js
  * is pinned.
  *
- * Test: `test/connections.test.ts` fails if an attempt outlives its client.
+ * Test: `test/connections.slow.test.ts` fails if an attempt outlives its client.
  */
 import { type ChannelOptions, experimental } from '@grpc/grpc-js';
 

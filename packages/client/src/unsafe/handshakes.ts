@@ -8,7 +8,7 @@
  *
  * Fallback: There is none, so the version of grpc-js is pinned.
  *
- * Test: `test/connections.test.ts` fails if a handshake outlives its client.
+ * Test: `test/connections.slow.test.ts` fails if a handshake outlives its client.
  */
 import type { Socket } from 'node:net';
 import { ChannelCredentials, type experimental } from '@grpc/grpc-js';

@@ -5,7 +5,7 @@
  *
  * Fallback: If the handle changes, Node restores the pipe only in `process.exit`.
  *
- * Test: `blocking.test.ts` fails if the pipe stays non-blocking.
+ * Test: `blocking.alone.test.ts` fails if the pipe stays non-blocking.
  */
 export function makeBlocking(stream: NodeJS.WriteStream): void {
   (stream as { _handle?: { setBlocking?(isBlocking: boolean): void } })._handle?.setBlocking?.(true);

@@ -33,7 +33,7 @@ function world() {
   return { backend, heads: loader.heads, model, change, flush: () => loader.flush(main) };
 }
 
-const seed = Number(process.env.MVCC_SEED ?? 20261225);
+const seed = Number(process.env.QUORATE_SEED ?? 20261225);
 
 test(`gets, scans, counts and leases agree with a map through merges at every level (seed ${seed})`, () => {
   let state = seed;

@@ -100,7 +100,7 @@ function check(changes: readonly Change[], later: readonly Change[], expected: n
 }
 
 test('a layer loaded in bulk equals one built record by record, and goes on as that one does', async () => {
-  const seed = Number(process.env.MVCC_SEED ?? Date.now() % 2 ** 31);
+  const seed = Number(process.env.QUORATE_SEED ?? 1);
   await fc.assert(
     fc.property(
       fc.array(someChange, { maxLength: 700 }),

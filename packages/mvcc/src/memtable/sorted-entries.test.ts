@@ -46,7 +46,7 @@ function check(keys: readonly Uint8Array[], wanted: readonly Uint8Array[]): void
 }
 
 test('finds, scans and sums what a sorted list does, whatever the keys have in common', async () => {
-  const seed = Number(process.env.MVCC_SEED ?? Date.now() % 2 ** 31);
+  const seed = Number(process.env.QUORATE_SEED ?? 1);
   await fc.assert(
     fc.property(plan, ([keys, wanted]) => check(keys, wanted)),
     { seed, numRuns: 60 },

@@ -6,7 +6,7 @@ import { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
 import { PagePool } from './page-pool.ts';
 
-const seed = Number(process.env.MVCC_SEED ?? 20261121);
+const seed = Number(process.env.QUORATE_SEED ?? 20261121);
 
 function encodedOf(keys: readonly Uint8Array[]): { encoded: EncodedRange; records: Buffer[] } {
   const page = new PageBuilder(new PagePool());

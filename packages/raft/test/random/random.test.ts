@@ -1,6 +1,6 @@
 /**
  * Random schedules preserve every property. `RAFT_FIRST_SEED=n RAFT_SEEDS=m` selects them.
- * `../mutants.long.test.ts` shows that the checks can fail.
+ * `../mutants.release.test.ts` shows that the checks can fail.
  */
 import { describe, expect, it } from 'vitest';
 import { emptyTally, runSchedule, runToBareQuorum } from './schedule.ts';

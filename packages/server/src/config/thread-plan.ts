@@ -27,17 +27,14 @@ const MEMORY_LIMIT_BYTES_PER_THREAD = 256_000_000;
 
 /** @param setting of --transport-threads. @returns null for no threads */
 export function planThreads(setting: number | 'auto', machine: Machine): ThreadPlan | null {
-  // The test suites set this, so that what they test does not depend on the machine.
-  const forced = process.env.QUORATE_TEST_THREADS;
-  const wanted = setting === 'auto' && forced ? Number(forced) : setting;
   const { cores, memoryLimitBytes } = machine;
-  if (wanted === 'auto') {
+  if (setting === 'auto') {
     const affordable = Math.floor(memoryLimitBytes / MEMORY_LIMIT_BYTES_PER_THREAD);
     const count = Math.min(cores - RESERVED_CORES, affordable, MAX_AUTOMATIC_THREADS);
     if (count < MIN_AUTOMATIC_THREADS) return null;
     return { count, baseCount: MIN_AUTOMATIC_THREADS, isOnDemand: true };
   }
-  return wanted > 0 ? { count: wanted, baseCount: wanted, isOnDemand: false } : null;
+  return setting > 0 ? { count: setting, baseCount: setting, isOnDemand: false } : null;
 }
 
 export function thisMachine(memoryLimitBytes: number): Machine {

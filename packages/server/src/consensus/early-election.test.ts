@@ -1,4 +1,4 @@
-/** When the attempts end. `test/cluster/early-election.test.ts` has whole elections. */
+/** When the attempts end. `test/cluster/early-election.slow.test.ts` has whole elections. */
 import { NONE, type RawNode } from '@quorate/raft';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';

@@ -1,4 +1,7 @@
-/** What a leader remembers of a member that differed. `test/cluster/integrity.test.ts` has whole clusters. */
+/**
+ * What a leader remembers of a member that differed. `test/cluster/integrity.slow.test.ts` has whole
+ * clusters.
+ */
 import { expect, test, vi } from 'vitest';
 import { StateHash } from '../apply/state-hash.ts';
 import type { Member } from '../member/member.ts';

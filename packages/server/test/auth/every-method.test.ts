@@ -51,7 +51,7 @@ const ALLOWED: Record<string, [callers: string[], request?: object]> = {
   Usage: [READERS, { prefix: name }],
   Search: [READERS, keys('k..l')],
 };
-// Watch reports a denial in a response message. `isolation.test.ts` and `races.test.ts` cover it.
+// Watch reports a denial in a response message. `isolation.test.ts` and `races.slow.test.ts` cover it.
 const METHODS = methods.filter(({ service }) => service !== 'etcdserverpb.Watch');
 type Method = MethodDescriptor<unknown, unknown>;
 

@@ -1,7 +1,7 @@
 /**
  * Random users send random requests of every kind while their permissions change. Judged from outside, by a
  * naive list of permissions: no answer or event holds a key or value that its user may not read, and no key
- * changes that its user may not write. `AUTH_SEED=...` replays a run.
+ * changes that its user may not write. `QUORATE_SEED=...` replays a run.
  */
 import { type MethodDescriptor, services } from '@quorate/proto';
 import { Random } from '@quorate/testing';
@@ -11,7 +11,7 @@ import { KeyRanges } from '../../src/auth/key-ranges.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 import { KV, keys, Lease, READ, SecuredCluster, Watch, WRITE } from './secured-cluster.ts';
 
-const seed = Number(process.env.AUTH_SEED ?? Math.floor(Math.random() * 2 ** 31));
+const seed = Number(process.env.QUORATE_SEED ?? 1);
 const STEPS = 4_000 * Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const USERS = ['ann', 'bob', 'cy'];
 const QUEUES = ['<a>', '<b>', '<c>'];
@@ -121,7 +121,7 @@ function randomRequest(random: Random): readonly [MethodDescriptor<unknown, unkn
   ]) as never;
 }
 
-it(`sem-143 sem-144 nobody reads or changes a key without the permission (CVE-2023-32082, CVE-2026-33343, CVE-2026-44283; AUTH_SEED=${seed})`, async () => {
+it(`sem-143 sem-144 nobody reads or changes a key without the permission (CVE-2023-32082, CVE-2026-33343, CVE-2026-44283; QUORATE_SEED=${seed})`, async () => {
   const random = new Random(seed);
   const cluster = await SecuredCluster.start(1, seed);
   const granted = new Map(USERS.map((user) => [user, new Map<string, number>()]));

@@ -4,7 +4,8 @@
  *
  * The inputs are the lines of `corpus.txt`, as they are and mutated. Payloads are mutated before they are
  * framed, so that the damage reaches the inner parsers. Nothing may throw, log an error, reveal the stored
- * value or change any state. `FUZZ_SEED` replays a run; an input that finds a bug of ours joins the corpus.
+ * value or change any state. `QUORATE_SEED` replays a run; an input that finds a bug of ours joins the
+ * corpus.
  */
 import { readFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
@@ -16,7 +17,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { portOf } from '../support/http-server.ts';
 import { dial, HTTP, HTTPS, isServed, mutualTls, own, serve } from '../tls/support.ts';
 
-const seed = process.env.FUZZ_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
+const seed = process.env.QUORATE_SEED ?? '1';
 const BATCHES = Math.ceil(100 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const BATCH_SIZE = 64;
 /**
@@ -132,7 +133,7 @@ function send(input: Input, listeners: Readonly<Record<string, string>>): Promis
   return new Promise((resolve) => socket.on('close', () => resolve(answer)));
 }
 
-test(`case-66 case-67 case-70 ${BATCHES * BATCH_SIZE} inputs before a login (FUZZ_SEED=${seed})`, async () => {
+test(`case-66 case-67 case-70 ${BATCHES * BATCH_SIZE} inputs before a login (QUORATE_SEED=${seed})`, async () => {
   const { server, address, peerAddresses, lines } = await serve({
     ...mutualTls(),
     'listen-client-urls': `${HTTP},${HTTPS}`,

@@ -29,6 +29,7 @@ export async function startHttpServer(
     'listen-client-urls': 'http://127.0.0.1:0',
     'advertise-client-urls': 'http://127.0.0.1:1',
     'listen-peer-urls': 'http://127.0.0.1:0',
+    'transport-threads': process.env.QUORATE_TEST_THREADS ?? '0',
     ...flags,
   };
   const given = Object.entries(texts).map(

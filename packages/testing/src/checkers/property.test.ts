@@ -17,7 +17,7 @@ import { readHistory, writeHistory } from './recorder.ts';
 import { type HistoryRevision, WatchHistory } from './watch-record.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
-const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 2 ** 31));
+const seed = Number(process.env.QUORATE_SEED ?? 1);
 const runs = (count: number) => ({ numRuns: Math.max(1, Math.round(count * scale)), seed });
 const KEYS = ['a', 'b', 'c'];
 

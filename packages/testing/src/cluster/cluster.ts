@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Member, services } from '@quorate/proto';
-import type { ServerCommand, ServerKind } from '../process/server-process.ts';
+import { type ServerCommand, type ServerKind, threadFlags } from '../process/server-process.ts';
 import { type CallResult, Connection, headerOf, hex } from './connection.ts';
 import { ClusterMember, type MemberPlace } from './member.ts';
 import { Mesh } from './mesh.ts';
@@ -116,6 +116,7 @@ export class Cluster {
       `--initial-cluster-token=${this.#token}`,
       `--heartbeat-interval=${this.#options.heartbeatMs ?? HEARTBEAT_MS}`,
       `--election-timeout=${this.electionMs}`,
+      ...threadFlags(this.kind),
       ...(this.#options.flags ?? []),
     ];
     const member = new ClusterMember(this.kind, place, flags, {

@@ -8,8 +8,8 @@
  * The second form measures what faults cost clients (`failover.ts`) and prints a Markdown table; the third
  * runs rows of the fault catalogue (`cases.ts`).
  *
- * The first form repeats runs of about a minute, each on a new cluster. Run n has the seed `S/n`, so
- * `--seed S/n --minutes 1` repeats its plan. Exits with 1 on a violation or insufficient coverage.
+ * The first form repeats runs of `--count` faults, each on a new cluster. Run n has the seed `S/n`, so
+ * `--seed S/n --minutes 0` repeats its plan. Exits with 1 on a violation or insufficient coverage.
  */
 import { appendFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -28,7 +28,7 @@ const { values, positionals } = parseArgs({
     seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
     server: { type: 'string' },
     faults: { type: 'string' },
-    run: { type: 'string', default: '60' },
+    count: { type: 'string', default: '15' },
     keep: { type: 'boolean', default: false },
     progress: { type: 'boolean' },
     scale: { type: 'string', default: '1' },
@@ -72,15 +72,14 @@ if (positionals[0] === 'cases') {
   process.exit(broken > 0 ? 1 : 0);
 }
 
-const seconds = Number(values.run);
-const runs = Math.max(1, Math.round((Number(values.minutes) * 60) / seconds));
+const endMs = performance.now() + Number(values.minutes) * 60_000;
 const reports: NemesisReport[] = [];
-for (let number = 0; number < runs; number++) {
+for (let number = 0; number === 0 || performance.now() < endMs; number++) {
   const seed = /\/\d+$/.test(values.seed) ? values.seed : `${values.seed}/${number}`;
   const report = await runNemesis({
     kind: (values.server ?? 'quorate') as ServerKind,
     size: Number(values.members),
-    seconds,
+    faultCount: Number(values.count),
     seed,
     log: (line) => console.log(line),
     keep: values.keep,

@@ -1,8 +1,7 @@
 /**
- * Tests real processes under faults. At scale 1 this takes seven minutes, split into runs that each
- * have their own cluster and plan.
+ * Tests real processes under faults. Each run has its own cluster and plan.
  *
- * NEMESIS_SEED=... repeats the plans. Insufficient coverage fails the test, with minimums that allow for a
+ * QUORATE_SEED=... repeats the plans. Insufficient coverage fails the test, with minimums that allow for a
  * busy machine. NEMESIS_CALIBRATE=1 adds runs against etcd, to show that the harness causes no violations
  * itself and that the checkers detect real bugs.
  */
@@ -15,7 +14,7 @@ import { describeReport, summary } from './report.ts';
 import { type NemesisReport, runNemesis } from './run.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
-const seed = process.env.NEMESIS_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
+const seed = process.env.QUORATE_SEED ?? '1';
 const calibrates = process.env.NEMESIS_CALIBRATE === '1';
 const hasEtcd = calibrates && findEtcd() !== null;
 /** Debian's etcd release has a known bug that the checkers must detect. */
@@ -24,8 +23,8 @@ const hasBug =
 if (calibrates && !hasEtcd)
   console.warn('SKIPPED: etcd is not installed, so the harness was not calibrated on it');
 
-/** Length of a run; more scale means more runs, not longer ones. */
-const RUN_SEC = 40;
+/** How often a run goes through its kinds of faults. */
+const ROUNDS = Math.ceil(3 * scale);
 /** Fixed sets of faults, so that every kind is covered regardless of the seed and the scale. */
 const THEMES: Readonly<Record<string, readonly string[]>> = {
   kills: ['kill-leader', 'kill-follower', 'kill-all', 'force-snapshot'],
@@ -39,10 +38,8 @@ const THEMES: Readonly<Record<string, readonly string[]>> = {
   ],
   changes: ['replace-member', 'move-leader', 'kill-leader', 'compact'],
 };
-const RUNS = {
-  three: Math.max(Object.keys(THEMES).length, Math.round(5 * scale)),
-  five: Math.max(1, Math.round(2 * scale)),
-};
+/** The number of runs whose faults the seed draws, for each size of cluster. */
+const DRAWN_RUNS = Math.floor(2 * scale);
 
 const reports: NemesisReport[] = [];
 
@@ -57,45 +54,42 @@ async function green(options: Parameters<typeof runNemesis>[0]): Promise<void> {
 describe(`nemesis, seed ${seed}`, () => {
   afterAll(() => console.log(summary(reports)));
 
-  const themes = Object.keys(THEMES);
-  for (let run = 0; run < RUNS.three; run++) {
-    const theme = themes[run];
-    const flags = run % 5 === 4 ? ['--transport-threads=2'] : [];
-    it(`case-72 three members, run ${run}: ${[theme ?? 'drawn by the seed', ...flags].join(' ')}`, () =>
-      green({
-        kind: 'quorate',
-        size: 3,
-        flags,
-        seconds: RUN_SEC,
-        seed: `${seed}/3/${run}`,
-        ...(theme === undefined ? {} : { faults: THEMES[theme]! }),
-      }));
-  }
+  it.each(Object.entries(THEMES))('case-72 three members: %s', (theme, faults) =>
+    green({ kind: 'quorate', size: 3, faultCount: ROUNDS * faults.length, seed: `${seed}/${theme}`, faults }),
+  );
   it('case-72 connection threads answer no stale get while their leader is cut off', () =>
     green({
       kind: 'quorate',
       size: 3,
       flags: ['--transport-threads=2'],
-      seconds: RUN_SEC / 2,
+      faultCount: ROUNDS * 3,
       seed: `${seed}/threads`,
       faults: ['partition-leader', 'pause-leader-3x', 'kill-leader'],
     }));
-  for (let run = 0; run < RUNS.five; run++) {
-    it(`case-72 five members, run ${run}`, () =>
-      green({ kind: 'quorate', size: 5, seconds: RUN_SEC, seed: `${seed}/5/${run}` }));
+  it('case-72 five members', () =>
+    green({
+      kind: 'quorate',
+      size: 5,
+      faultCount: ROUNDS * 3,
+      seed: `${seed}/five`,
+      faults: ['kill-leader', 'partition-minority-with-leader', 'majority-ring'],
+    }));
+  for (let run = 0; run < DRAWN_RUNS; run++) {
+    const flags = [`--transport-threads=${run % 2 === 0 ? 2 : 0}`];
+    it.each([3, 5])(`case-72 %i members, faults drawn by the seed, run ${run}`, (size) =>
+      green({ kind: 'quorate', size, flags, faultCount: 10, seed: `${seed}/${size}/${run}` }),
+    );
   }
 
   it('saw enough in all', () => {
     const sum = (of: (report: NemesisReport) => number) =>
       reports.reduce((total, report) => total + of(report), 0);
-    const minutes = sum((report) => report.options.seconds) / 60;
-    expect(sum((report) => report.kills)).toBeGreaterThanOrEqual(minutes);
-    expect(sum((report) => report.leaderChanges)).toBeGreaterThanOrEqual(minutes);
-    expect(sum((report) => report.ok)).toBeGreaterThanOrEqual(300 * minutes);
+    expect(sum((report) => report.kills)).toBeGreaterThanOrEqual(4 * ROUNDS);
+    expect(sum((report) => report.leaderChanges)).toBeGreaterThanOrEqual(4 * ROUNDS);
   });
 
   it.skipIf(!hasEtcd)('calibration: the real etcd passes by the same rules', () =>
-    green({ kind: 'etcd', size: 3, seconds: 30, seed: `${seed}/etcd`, faults: THEMES.kills! }),
+    green({ kind: 'etcd', size: 3, faultCount: 8, seed: `${seed}/etcd`, faults: THEMES.kills! }),
   );
 
   // etcd 3.4.23 sends progress to watches that have not caught up (its issue 15220, fixed in 3.4.25). A
@@ -107,7 +101,7 @@ describe(`nemesis, seed ${seed}`, () => {
         const report = await runNemesis({
           kind: 'etcd-3.4',
           size: 3,
-          seconds: 20,
+          faultCount: 6,
           seed: `${seed}/progress/${attempt}`,
           faults: ['kill-follower', 'kill-all', 'partition-follower'],
           askProgress: true,

@@ -17,7 +17,7 @@ export function describeReport(report: NemesisReport): string {
   } = report;
   const struck = Object.entries(faults).map(([name, { tried, fired }]) => `${name} ${fired}/${tried}`);
   return [
-    `${options.kind} x${options.size}, seed ${options.seed}, ${options.seconds} s: ${violations.length === 0 ? 'no violation' : `${violations.length} VIOLATIONS`}`,
+    `${options.kind} x${options.size}, seed ${options.seed}, ${options.faultCount} faults: ${violations.length === 0 ? 'no violation' : `${violations.length} VIOLATIONS`}`,
     `  calls: ${ok} answered, ${failed} refused, ${unknown} unknown; ${revisions} revisions; ${resumes} watches resumed`,
     `  ${kills} kills, ${leaderChanges} leader changes; faults that struck: ${struck.join(', ')}`,
     ...shortfalls.map((shortfall) => `  TOO LITTLE: ${shortfall}`),
@@ -30,7 +30,7 @@ export function summary(reports: readonly NemesisReport[]): string {
   const sum = (of: (report: NemesisReport) => number) =>
     reports.reduce((total, report) => total + of(report), 0);
   return [
-    `${reports.length} runs, ${sum((r) => r.options.seconds)} s:`,
+    `${reports.length} runs:`,
     `${sum((r) => r.ok)} calls answered, ${sum((r) => struckIn(r.faults))} faults, ${sum((r) => r.kills)} kills,`,
     `${sum((r) => r.leaderChanges)} leader changes, ${sum((r) => r.violations.length)} violations`,
   ].join(' ');

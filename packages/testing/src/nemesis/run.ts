@@ -21,8 +21,8 @@ import { inWorld } from './world.ts';
 export interface NemesisOptions {
   readonly kind: ServerKind;
   readonly size: number;
-  /** Duration of the faults and workload, excluding start-up, quiescing and checking. */
-  readonly seconds: number;
+  /** How many faults are injected. Each kind in the plan comes once before any comes again. */
+  readonly faultCount: number;
   readonly seed: string;
   /** Restricts the run to these faults. By default the seed selects them. */
   readonly faults?: readonly string[];
@@ -58,20 +58,16 @@ export interface NemesisReport {
 const LOAD: readonly WorkerKind[] = ['register', 'bank', 'bank', 'set', 'lock', 'lock', 'lease', 'lease'];
 
 export async function runNemesis(options: NemesisOptions): Promise<NemesisReport> {
-  const { kind, size, seconds, seed, log = () => {} } = options;
+  const { kind, size, seed, log = () => {} } = options;
   const plan = drawPlan(options);
-  const names = plan.faults.map((fault) => fault.name);
+  const names = plan.steps.map(({ fault }) => fault.name);
   log(`${kind} x${size}, seed ${seed}, snapshot count ${plan.snapshotCount}, faults: ${names.join(' ')}`);
   const tally: Record<string, { tried: number; fired: number }> = {};
   const flags = [`--snapshot-count=${plan.snapshotCount}`, ...(options.flags ?? [])];
   const verdict = await inWorld({ ...options, flags, load: LOAD }, async (world) => {
-    const { cluster, random, recorder } = world;
+    const { cluster, recorder } = world;
     await sleep(1000);
-    const beganMs = performance.now();
-    // On a busy machine one fault can take the whole time, so a run with too few goes on for a while.
-    const lengthSec = (): number => (struckIn(tally) < leastFaults(seconds) ? 3 * seconds : seconds);
-    while (performance.now() - beganMs < lengthSec() * 1000) {
-      const fault = random.pick(plan.faults);
+    for (const { fault, restMs } of plan.steps) {
       const fromNs = recorder.nowNs();
       const { fired, detail } = await fault.inject(world);
       recorder.fault(fault.name, `${fired ? '' : 'did not strike: '}${detail}`);
@@ -88,7 +84,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
         world.violations.push({ rule: 'unserved', detail: `after ${fault.name} (${detail}): ${serves}` });
         break;
       }
-      await sleep(random.between(300, 1500));
+      await sleep(restMs);
     }
   });
   const { history, revision, ...seen } = verdict;
@@ -100,27 +96,40 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
     revisions: revision,
     faults: tally,
   };
-  return { ...report, shortfalls: shortfallsOf(report, seconds) };
+  return { ...report, shortfalls: shortfallsOf(report) };
 }
 
-function drawPlan({ kind, size, seed, faults }: NemesisOptions): {
-  faults: readonly Fault[];
-  snapshotCount: number;
-} {
-  const random = new Random(seed, 'plan');
+interface Plan {
+  readonly steps: readonly { readonly fault: Fault; readonly restMs: number }[];
+  readonly snapshotCount: number;
+}
+
+/** The plan has a generator of its own, because the workload draws as often as the machine's speed allows. */
+function drawPlan(options: NemesisOptions): Plan {
+  const random = new Random(options.seed, 'plan');
   const snapshotCount = random.pick([50, 100, 1000]);
+  const kinds = drawFaults(options, random);
+  const faults: Fault[] = [];
+  while (faults.length < options.faultCount) faults.push(...random.shuffle([...kinds]));
+  const steps = faults
+    .slice(0, options.faultCount)
+    .map((fault) => ({ fault, restMs: random.between(300, 1500) }));
+  return { steps, snapshotCount };
+}
+
+function drawFaults({ kind, size, faults }: NemesisOptions, random: Random): readonly Fault[] {
   if (faults !== undefined) {
     const named = faults.map((name) => FAULTS.find((fault) => fault.name === name) ?? name);
     const wrong = named.filter((fault) => typeof fault === 'string');
     if (wrong.length > 0) throw new Error(`no such fault: ${wrong.join(' ')}`);
-    return { faults: named as Fault[], snapshotCount };
+    return named as Fault[];
   }
   const world = { kind, members: { length: size } } as unknown as Cluster;
   const able = FAULTS.filter((fault) => (fault.skipReason?.(world) ?? null) === null);
   const drawn = able.filter(() => random.chance(0.4));
   // A run without a new leader proves little.
   const leaderFaults = able.filter((fault) => /leader|all/.test(fault.name));
-  return { faults: [...new Set([random.pick(leaderFaults), random.pick(able), ...drawn])], snapshotCount };
+  return [...new Set([random.pick(leaderFaults), random.pick(able), ...drawn])];
 }
 
 function countCalls({ calls }: History): { ok: number; failed: number; unknown: number } {
@@ -132,24 +141,20 @@ export function struckIn(faults: NemesisReport['faults']): number {
   return Object.values(faults).reduce((sum, { fired }) => sum + fired, 0);
 }
 
-function leastFaults(seconds: number): number {
-  return Math.max(1, Math.floor(seconds / 20));
-}
-
 /** The coverage minimums that the run missed. */
 function shortfallsOf(
   report: Pick<NemesisReport, 'ok' | 'kills' | 'leaderChanges' | 'revisions' | 'faults' | 'plan'>,
-  seconds: number,
 ): string[] {
+  const faultCount = report.plan.length;
   const shortfalls: string[] = [];
   const atLeast = (what: string, count: number, least: number) => {
     if (count < least) shortfalls.push(`${what}: ${count}, expected at least ${least}`);
   };
   // An idle machine completes a hundred times as many calls.
-  atLeast('answered calls', report.ok, seconds * 5);
-  atLeast('revisions', report.revisions, seconds);
+  atLeast('answered calls', report.ok, faultCount * 20);
+  atLeast('revisions', report.revisions, faultCount * 4);
   const tried = Object.entries(report.faults);
-  atLeast('faults that struck', struckIn(report.faults), leastFaults(seconds));
+  atLeast('faults that struck', struckIn(report.faults), Math.ceil(faultCount / 2));
   const deposing = tried.filter(([name]) =>
     /^(kill-leader|kill-all|pause-leader-(3|10)x|partition-leader|move-leader)$/.test(name),
   );

@@ -140,6 +140,7 @@ async function startServer(name: ServerKind, options: ServerOptions): Promise<Se
       `--listen-peer-urls=${peer}`,
       `--initial-advertise-peer-urls=${peer}`,
       `--initial-cluster=default=${peer}`,
+      ...threadFlags(name),
       ...(options.flags ?? []),
     ],
     { stdio: ['ignore', 'pipe', 'pipe'], env: { ...cleanEnvironment(), ...options.env } },
@@ -187,6 +188,12 @@ async function startServer(name: ServerKind, options: ServerOptions): Promise<Se
 /** The caller's environment without the variables that configure a server. */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^ETCD(CTL)?_/.test(name)));
+}
+
+/** Lets a suite choose the connection threads, so that what it tests does not depend on the machine. */
+export function threadFlags(kind: ServerKind): string[] {
+  const threads = process.env.QUORATE_TEST_THREADS;
+  return kind === 'quorate' && threads !== undefined ? [`--transport-threads=${threads}`] : [];
 }
 
 function isRunning(child: ChildProcess): boolean {

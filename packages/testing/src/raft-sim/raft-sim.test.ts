@@ -1,6 +1,6 @@
 /**
  * Tests that the simulator is deterministic, detects bugs, and passes a correct core on a few schedules.
- * Larger runs are in `raft-sim.long.test.ts` and `pnpm sim`, and mutants in `mutants.long.test.ts`.
+ * Larger runs are in `raft-sim.sim.test.ts` and `pnpm sim`, and mutants in `mutants.release.test.ts`.
  */
 import { MUTANTS } from '@quorate/raft/testing';
 import { describe, expect, it } from 'vitest';
@@ -9,15 +9,15 @@ import { drawSchedule } from './schedule.ts';
 import { shrinkSchedule } from './shrink.ts';
 import { runSchedule } from './simulation.ts';
 
-// Fixed, so that CI is reproducible. Use `SIM_SEED=...` or `pnpm sim` for other seeds.
-const base = process.env.SIM_SEED ?? 'ci';
+// Fixed, so that CI is reproducible. Use `QUORATE_SEED=...` or `pnpm sim` for other seeds.
+const base = process.env.QUORATE_SEED ?? 'ci';
 
 function* seeds(from: string, count: number): Generator<string> {
   for (let number = 0; number < count; number++) yield `${from}/${number}`;
 }
 
 describe('simulated clusters', () => {
-  it(`sound cores pass (SIM_SEED=${base})`, () => {
+  it(`sound cores pass (QUORATE_SEED=${base})`, () => {
     const { failures } = runCampaign({ seeds: seeds(base, 30) });
     expect(failures.map(({ report }) => report).join('\n')).toBe('');
   });

@@ -1,4 +1,4 @@
-/** The beginning of every scenario, and the mutants. `explore.long.test.ts` goes to the end. */
+/** The beginning of every scenario, and the mutants. `explore.sim.test.ts` goes to the end. */
 import { MUTANTS } from '@quorate/raft/testing';
 import { describe, expect, it } from 'vitest';
 import { loadCore } from './checkpoint.ts';

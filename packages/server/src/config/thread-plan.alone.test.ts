@@ -1,8 +1,7 @@
-import { beforeEach, expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { planThreads } from './thread-plan.ts';
 
 const MACHINE = { cores: 8, memoryLimitBytes: Number.POSITIVE_INFINITY };
-beforeEach(() => void vi.stubEnv('QUORATE_TEST_THREADS', undefined));
 
 test('the automatic setting starts at four cores', () => {
   const counts = [1, 2, 3, 4, 5, 8, 64].map(

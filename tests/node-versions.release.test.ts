@@ -65,9 +65,9 @@ describe.each([
 test('a connection is moved that has sent several chunks while its thread started', async () => {
   const { leading } = serverCommand('quorate');
   const manyCores = `data:text/javascript,import os from "node:os"; import module from "node:module";
-    os.availableParallelism = () => 8; module.syncBuiltinESMExports(); delete process.env.QUORATE_TEST_THREADS`;
+    os.availableParallelism = () => 8; module.syncBuiltinESMExports()`;
   const command = { program: process.execPath, leading: ['--import', manyCores, ...leading] };
-  const server = await startQuorate({ command });
+  const server = await startQuorate({ command, flags: ['--transport-threads=-1'] });
   onTestFinished(() => server.stop());
   // The first connection stays on the main thread.
   await using client = connect({ endpoints: server.endpoint });

@@ -9,7 +9,7 @@ import type { ServerKind } from '../process/server-process.ts';
 import { CASES, caseSkipReason, caseVerdict, cleanUp } from './cases.ts';
 
 const kind = (process.env.CASE_SERVER ?? 'quorate') as ServerKind;
-const seed = process.env.CASE_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
+const seed = process.env.QUORATE_SEED ?? '1';
 
 describe(`cluster cases on ${kind}, seed ${seed}`, () => {
   afterAll(cleanUp);

@@ -25,12 +25,12 @@ const SHOWN_ELSEWHERE: Readonly<Record<string, string>> = {
   'The time of a lease after a restart': '../interop/lease-restart.long.test.ts',
   'Renewing a lease where the leader has just changed': '../../packages/server/test/services/lease.test.ts',
   'Elections before the timeout': '../interop/early-election.long.test.ts',
-  'Writes that a leader takes with it': '../../packages/server/test/cluster/lost-writes.test.ts',
+  'Writes that a leader takes with it': '../../packages/server/test/cluster/lost-writes.slow.test.ts',
   'The keys of a lock or election': '../../packages/server/test/services/lock.test.ts',
-  'Streams and permissions': '../../packages/server/test/auth/races.test.ts',
+  'Streams and permissions': '../../packages/server/test/auth/races.slow.test.ts',
   'Passwords and tokens': '../../packages/server/test/auth/tokens.test.ts',
-  'Web pages': '../../packages/server/test/http/web-pages.test.ts',
-  'Starts that would make another cluster': '../../packages/server/test/cluster/second-cluster.test.ts',
+  'Web pages': '../../packages/server/test/http/web-pages.slow.test.ts',
+  'Starts that would make another cluster': '../../packages/server/test/cluster/second-cluster.slow.test.ts',
 };
 
 const { Put } = services['etcdserverpb.KV'];

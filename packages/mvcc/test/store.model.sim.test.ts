@@ -2,8 +2,8 @@
  * The whole store against a plain model: random entries, reads now and in the past, compactions, flushes at
  * random points, defragmentations and crashes, with limits so small that every mechanism is at work.
  *
- * A failure prints its seed and its shortest list of commands; `MVCC_SEED` and `MVCC_RUNS` repeat or extend a
- * run.
+ * A failure prints its seed and its shortest list of commands; `QUORATE_SEED` and `MVCC_RUNS` repeat or
+ * extend a run.
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import type { Backend, BackendWriter } from '../src/backend/backend.ts';
 import { arbitraryCommands } from './model/commands.ts';
 import { Harness, TINY } from './model/harness.ts';
 
-const seed = Number(process.env.MVCC_SEED ?? 20261121);
+const seed = Number(process.env.QUORATE_SEED ?? 20261121);
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const numRuns = Number(process.env.MVCC_RUNS ?? Math.ceil(150 * scale));
 

@@ -2,7 +2,7 @@
  * Snapshots of random histories with compactions. The receiving store must match the model at the snapshot's
  * index, and after further commands.
  *
- * `MVCC_SEED` and `MVCC_RUNS` repeat or extend a run.
+ * `QUORATE_SEED` and `MVCC_RUNS` repeat or extend a run.
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -15,7 +15,7 @@ import { arbitraryCommands } from '../model/commands.ts';
 import { describeModel, describeRecord, Harness, TINY } from '../model/harness.ts';
 import { bytesOf, type ModelStore, textOf } from '../model/model-store.ts';
 
-const seed = Number(process.env.MVCC_SEED ?? 20261121);
+const seed = Number(process.env.QUORATE_SEED ?? 20261121);
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const numRuns = Number(process.env.MVCC_RUNS ?? Math.ceil(40 * scale));
 

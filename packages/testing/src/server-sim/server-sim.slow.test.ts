@@ -6,11 +6,11 @@ import { drawPlan, FAULT_KINDS, type Plan } from './plan.ts';
 import { shrinkPlan } from './shrink.ts';
 import { runPlan } from './simulation.ts';
 
-const base = process.env.SIM_SEED ?? 'ci';
+const base = process.env.QUORATE_SEED ?? 'ci';
 
 const short = (plan: Plan): Plan => ({ ...plan, durationMs: Math.min(plan.durationMs, 6_000) });
 
-describe(`lifetimes of clusters (SIM_SEED=${base})`, { timeout: 120_000 }, () => {
+describe(`lifetimes of clusters (QUORATE_SEED=${base})`, { timeout: 120_000 }, () => {
   test.each([0, 1, 2, 3])(
     'a seed is a function: lifetime %i twice is equal to the last event',
     async (number) => {

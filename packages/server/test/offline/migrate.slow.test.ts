@@ -1,6 +1,6 @@
 /**
  * Which entries of an etcd's log are replayed, and what stops a migration. Against a real etcd:
- * `etcd.test.ts`.
+ * `etcd.slow.test.ts`.
  */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

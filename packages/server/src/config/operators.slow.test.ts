@@ -9,6 +9,7 @@ import { afterAll, expect, test } from 'vitest';
 import { FLAGS, findFlag } from './flags.ts';
 import { helpText } from './help.ts';
 import { loadConfig } from './load.ts';
+import { planThreads, thisMachine } from './thread-plan.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-config-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -126,7 +127,7 @@ test.each([
   ['bcrypt-cost=99', '10'],
   ['log-level=WARN', 'warn'],
   ['memory-limit=1GB', '1000000000'],
-  ['transport-threads=-1', process.env.QUORATE_TEST_THREADS],
+  ['transport-threads=-1', String(planThreads('auto', thisMachine(Number.POSITIVE_INFINITY))?.count ?? 0)],
 ])('with --%s, %s is in force', async (flag, value) => {
   const { rows } = await report(`print --${flag}`);
   expect(rows).toContain(`${flag.split('=')[0]} | flag (derived) | ${value}`);

@@ -23,7 +23,7 @@ import {
   uint32,
 } from './support/raw-peer.ts';
 
-const seed = Number(process.env.FUZZ_SEED ?? 9113);
+const seed = Number(process.env.QUORATE_SEED ?? 9113);
 const CONVERSATIONS = 3_000;
 const paths = [
   '/test.Test/Echo',

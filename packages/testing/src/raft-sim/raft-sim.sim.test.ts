@@ -5,8 +5,8 @@ import { drawSchedule } from './schedule.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const SCHEDULES = Math.ceil(2000 * scale);
-// Fixed, so that CI is reproducible. Use `SIM_SEED=...` or `pnpm sim` for other seeds.
-const base = process.env.SIM_SEED ?? 'ci';
+// Fixed, so that CI is reproducible. Use `QUORATE_SEED=...` or `pnpm sim` for other seeds.
+const base = process.env.QUORATE_SEED ?? 'ci';
 
 /**
  * Minimum counts per 1,000 schedules, about half of what the fixed seeds give. Every kind of fault is listed,
@@ -64,7 +64,7 @@ const MINIMA: Readonly<Record<string, number>> = {
   'cores healed without the others': 180,
 };
 
-it(`${SCHEDULES} schedules, of 3 to 7 nodes for the most part (SIM_SEED=${base})`, () => {
+it(`${SCHEDULES} schedules, of 3 to 7 nodes for the most part (QUORATE_SEED=${base})`, () => {
   const seeds = Array.from({ length: SCHEDULES }, (_, number) => `${base}/${number}`);
   const sizes = seeds.map((seed) => drawSchedule(seed).nodes);
   expect(sizes.filter((nodes) => nodes >= 3 && nodes <= 7).length).toBeGreaterThanOrEqual(SCHEDULES / 2);

@@ -15,7 +15,7 @@ import { CHUNK_HEADER_BYTES, sealChunk } from '../../src/snapshot/chunks.ts';
 import type { MvccStore } from '../../src/store.ts';
 import { chunksOf, fill, open, put, settled } from './stores.ts';
 
-const seed = Number(process.env.MVCC_SEED ?? 20261121);
+const seed = Number(process.env.QUORATE_SEED ?? 20261121);
 const numRuns = Number(process.env.MVCC_RUNS ?? 300);
 let chunks: Uint8Array[] = [];
 let from: MvccStore;

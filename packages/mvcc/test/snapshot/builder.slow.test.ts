@@ -12,7 +12,7 @@ import { buildStore } from '../../src/snapshot/store-builder.ts';
 import type { SnapshotRecord, StoreBuilder, StoreSnapshot } from '../../src/snapshot/types.ts';
 import { asked, compact, dump, open, put, remove, settled } from './stores.ts';
 
-const seed = Number(process.env.MVCC_SEED ?? 20261121);
+const seed = Number(process.env.QUORATE_SEED ?? 20261121);
 const directory = mkdtempSync(join(tmpdir(), 'mvcc-builder-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const afterPoll = (callback: () => void): void => void setImmediate(callback);

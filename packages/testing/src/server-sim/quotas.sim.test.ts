@@ -7,9 +7,9 @@ import { runPlan } from './simulation.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const LIFETIMES = Math.ceil(24 * scale);
-const base = process.env.SIM_SEED ?? 'ci';
+const base = process.env.QUORATE_SEED ?? 'ci';
 
-test(`${LIFETIMES} lifetimes with quotas (SIM_SEED=${base})`, async () => {
+test(`${LIFETIMES} lifetimes with quotas (QUORATE_SEED=${base})`, async () => {
   const totals = { 'quotas changed': 0, 'writes beyond a quota': 0, crashes: 0, 'snapshots installed': 0 };
   for (let number = 0; number < LIFETIMES; number++) {
     const seed = `${base}/quotas/${number}`;

@@ -291,7 +291,7 @@ test('reads in slices keep their revision while other lists patch the cache', ()
   expect(answers).toEqual({ page: wanted, last: wanted.slice(-20) });
 });
 
-const seed = Number(process.env.MVCC_SEED ?? 20261227);
+const seed = Number(process.env.QUORATE_SEED ?? 20261227);
 
 test.each<Partial<StoreLimits>>([
   { encodedRangeKeys: 64 },

@@ -8,7 +8,7 @@ import { seededRandom } from './support/random.ts';
 import { call, frame, RawPeer, uint32 } from './support/raw-peer.ts';
 
 const SPLITS = 100;
-const seed = Number(process.env.CONFORMANCE_SEED ?? 7541);
+const seed = Number(process.env.QUORATE_SEED ?? 7541);
 
 const server = createGrpcServer({
   handlers: testHandlers().table,

@@ -6,8 +6,8 @@ import { runPlan } from './simulation.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const LIFETIMES = Math.ceil(300 * scale);
-// Fixed, so that CI is reproducible. Use `SIM_SEED=...` or `pnpm server-sim` for other seeds.
-const base = process.env.SIM_SEED ?? 'ci';
+// Fixed, so that CI is reproducible. Use `QUORATE_SEED=...` or `pnpm server-sim` for other seeds.
+const base = process.env.QUORATE_SEED ?? 'ci';
 
 /** Minimum counts per 300 runs, about half of the actual ones. */
 const MINIMA: Readonly<Record<string, number>> = {
@@ -31,7 +31,7 @@ const MINIMA: Readonly<Record<string, number>> = {
   ...Object.fromEntries(FAULT_KINDS.map((kind) => [`fault ${kind}`, 20])),
 };
 
-test(`${LIFETIMES} lifetimes of clusters of 1, 3 and 5 members (SIM_SEED=${base})`, async () => {
+test(`${LIFETIMES} lifetimes of clusters of 1, 3 and 5 members (QUORATE_SEED=${base})`, async () => {
   const seeds = (function* () {
     for (let number = 0; number < LIFETIMES; number++) yield `${base}/${number}`;
   })();

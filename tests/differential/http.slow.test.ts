@@ -383,7 +383,7 @@ describe.skipIf(!installed)('HTTP: same requests, same answers as etcd', () => {
       }),
       {
         numRuns: 40 * Number(process.env.QUORATE_TEST_SCALE ?? 1),
-        seed: Number(process.env.DIFFERENTIAL_SEED ?? 1),
+        seed: Number(process.env.QUORATE_SEED ?? 1),
       },
     );
   }, 120_000);

@@ -27,7 +27,7 @@ const hpackJs = createRequire(import.meta.url)('hpack.js') as {
   decompressor: { create(options: object): Coder };
 };
 
-const seed = Number(process.env.HPACK_SEED ?? 7541);
+const seed = Number(process.env.QUORATE_SEED ?? 7541);
 const ROUNDS = 300;
 const names = [
   ':method',
