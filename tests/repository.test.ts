@@ -178,6 +178,26 @@ const SERVER_LAYERS = {
 /** The folders and top files in each package's `src`, lowest first. Each may import only those before it. */
 const LAYERS: Record<string, readonly string[]> = {
   server: Object.values(SERVER_LAYERS).flat(),
+  client: [
+    ...['base', 'unsafe', 'rpc', 'grpc', 'web', 'watch', 'kv', 'lease', 'admin', 'keyspace'],
+    ...['concurrency', 'data', 'inspect', 'recipes', 'tools'],
+    ...['namespace.ts', 'connect.ts', 'api.ts', 'index.ts', 'core.ts', 'web.ts', 'internal.ts'],
+  ],
+  ctl: [
+    ...[
+      'unsafe',
+      'program',
+      'text',
+      'exit.ts',
+      'args',
+      'io',
+      'output',
+      'connection',
+      'context.ts',
+      'command.ts',
+    ],
+    ...['doctor', 'commands', 'move', 'catalog', 'v2', 'run.ts', 'main.ts', 'index.ts'],
+  ],
 };
 
 const folderOf = (path: string) => path.split('/')[0]!;

@@ -66,6 +66,7 @@ export type { Inspect } from './inspect/inspect.ts';
 export type { SearchMatch, SearchOptions, SearchResult } from './inspect/search.ts';
 export type { Activity, Top, TopOptions } from './inspect/top.ts';
 export type { Space, Usage, UsageOptions } from './inspect/usage.ts';
+export type { Keyspace } from './keyspace/keyspace.ts';
 export type { Kv, TtlOptions } from './kv/kv.ts';
 export type { DeleteOptions, PutOptions, RangeOptions } from './kv/request.ts';
 export { type Comparison, compare, type Op, op, type Relation, type Txn, type TypedTxn } from './kv/txn.ts';

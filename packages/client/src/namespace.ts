@@ -15,6 +15,7 @@ import {
 import { Collection, type CollectionOptions } from './data/collection.ts';
 import { type Transaction, type TransactOptions, transact } from './data/transact.ts';
 import { openView, type View } from './data/view.ts';
+import type { Keyspace } from './keyspace/keyspace.ts';
 import { KeyPrefix } from './kv/key-prefix.ts';
 import { Kv } from './kv/kv.ts';
 import type { Leases } from './lease/lease.ts';
@@ -22,7 +23,7 @@ import type { RpcClient } from './rpc/rpc-client.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
 
 /** The keys under a prefix, named without it. A `Client` is the namespace of all keys. */
-export abstract class Namespace {
+export abstract class Namespace implements Keyspace {
   /** What the store has before each of these keys. It is empty for a client. */
   readonly keyPrefix: Uint8Array;
   /** Reads and writes keys. */

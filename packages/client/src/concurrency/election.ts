@@ -9,8 +9,8 @@ import { ClientError } from '../base/errors.ts';
 import { ABORT_RULES, type AbortOptions, type CallOptions, callOptions } from '../base/options.ts';
 import type { KeyValue } from '../base/response.ts';
 import { eventsAfter, readWithLeader } from '../keyspace/following.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import { op } from '../kv/txn.ts';
-import type { Namespace } from '../namespace.ts';
 import type { LeaseSession } from './lease-session.ts';
 import { QueueKeys } from './queue-keys.ts';
 import { QueueEntry, reachHead } from './wait-queue.ts';
@@ -53,7 +53,7 @@ export async function campaign(
 
 /** The current leader's key and value, or null if there is no leader. */
 export async function leader(
-  client: Namespace,
+  client: Keyspace,
   name: Bytes,
   options: CallOptions = {},
 ): Promise<KeyValue | null> {
@@ -66,7 +66,7 @@ export async function leader(
  * @throws ClientError CANCELLED when the signal aborts
  */
 export async function* observe(
-  client: Namespace,
+  client: Keyspace,
   name: Bytes,
   options: AbortOptions = {},
 ): AsyncGenerator<KeyValue, void, void> {

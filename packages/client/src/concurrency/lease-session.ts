@@ -5,8 +5,8 @@
 import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { asClientError, type ClientError } from '../base/errors.ts';
 import { printable } from '../base/printable.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { KeepAlive, KeepAliveOptions } from '../lease/keep-alive.ts';
-import type { Namespace } from '../namespace.ts';
 
 export interface LeaseSessionOptions {
   /** How long the lease outlives this program. Locks of a program that died are free after this time. */
@@ -28,12 +28,12 @@ const DEFAULT_TTL_SEC = 60;
 const REVOKE_AFTER_LOSS_MS = 1_000;
 
 /** A lease that renews itself. Locks, leaderships and ephemeral keys end with it. */
-export class LeaseSession implements AsyncDisposable {
+export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisposable {
   static {
     printable(LeaseSession.prototype, ['leaseId']);
   }
 
-  readonly client: Namespace;
+  readonly client: Keys;
   /** Pass it as the `lease` of a put, and the key ends with the session. */
   readonly leaseId: bigint;
   /** Aborted once the lease is lost or the session is closed: stop what the lock protects. */
@@ -43,7 +43,7 @@ export class LeaseSession implements AsyncDisposable {
   private lossError: ClientError | null = null;
   private isOrphaned = false;
 
-  constructor(client: Namespace, leaseId: bigint, options: KeepAliveOptions) {
+  constructor(client: Keys, leaseId: bigint, options: KeepAliveOptions) {
     this.client = client;
     this.leaseId = leaseId;
     this.signal = this.aborter.signal;
@@ -92,10 +92,10 @@ function unlessGone(error: unknown): void {
 }
 
 /** Grants a lease (or renews the one given) and keeps it alive. */
-export async function openLeaseSession(
-  client: Namespace,
+export async function openLeaseSession<Keys extends Keyspace>(
+  client: Keys,
   options: LeaseSessionOptions = {},
-): Promise<LeaseSession> {
+): Promise<LeaseSession<Keys>> {
   const { ttlSec = DEFAULT_TTL_SEC, leaseId, signal } = checkOptions(options, RULES);
   const call = signal === undefined ? {} : { signal };
   let sentMs = performance.now();

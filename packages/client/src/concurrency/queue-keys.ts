@@ -10,7 +10,7 @@ import type { CallOptions } from '../base/options.ts';
 import { between, type KeyRange } from '../base/range.ts';
 import type { KeyValue } from '../base/response.ts';
 import { isHistoryLost } from '../base/waiting.ts';
-import type { Namespace } from '../namespace.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import { isContenderKey } from './contender-key.ts';
 
 /** The values come too, since etcd 3.7 leaves out the leases if it is asked for keys only. */
@@ -25,11 +25,11 @@ export interface Found {
 export class QueueKeys {
   /** Covers every key whose last part begins like a number. */
   readonly range: KeyRange;
-  private readonly client: Namespace;
+  private readonly client: Keyspace;
   /** It shares no memory with the name, which the caller may reuse while it waits. */
   private readonly prefix: Uint8Array;
 
-  constructor(client: Namespace, name: Bytes) {
+  constructor(client: Keyspace, name: Bytes) {
     this.client = client;
     this.prefix = concatBytes(toBytes(name), toBytes('/'));
     this.range = between(this.keyEndingIn('-'), this.keyEndingIn('g'));

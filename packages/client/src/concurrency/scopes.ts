@@ -4,8 +4,8 @@ import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { localError } from '../base/errors.ts';
 import { defaults } from '../base/options.ts';
 import { hasCode, isOutage, sleep, throughOutages, throwIfAborted, unlessAborted } from '../base/waiting.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Comparison } from '../kv/txn.ts';
-import type { Namespace } from '../namespace.ts';
 import { campaign } from './election.ts';
 import { type LeaseSession, openLeaseSession } from './lease-session.ts';
 import { lock } from './lock.ts';
@@ -47,7 +47,7 @@ const DEFAULT_TTL_SEC = 10;
 
 /** @internal */
 export async function withLock<T>(
-  client: Namespace,
+  client: Keyspace,
   name: Bytes,
   work: (held: LockScope) => T | Promise<T>,
   options: HoldOptions,
@@ -68,7 +68,7 @@ export async function withLock<T>(
 
 /** @internal */
 export async function whileLeader(
-  client: Namespace,
+  client: Keyspace,
   name: Bytes,
   work: (leading: LeaderScope) => unknown,
   options: LeaderOptions,
@@ -95,7 +95,7 @@ export async function whileLeader(
 
 /** Opens sessions until one lasts to the head of the queue. */
 async function acquire<Entry extends QueueEntry>(
-  client: Namespace,
+  client: Keyspace,
   { ttlSec = DEFAULT_TTL_SEC, signal }: HoldOptions,
   join: (session: LeaseSession) => Promise<Entry>,
 ): Promise<Entry> {

@@ -7,9 +7,9 @@ import { InvalidValueError, type ValueIssue } from '../base/errors.ts';
 import { type AbortOptions, CALL_RULES, type CallOptions, callOptions } from '../base/options.ts';
 import { allKeys } from '../base/range.ts';
 import type { KeyValue } from '../base/response.ts';
-import type { Namespace } from '../namespace.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Watch, WatchOptions } from '../watch/watch.ts';
-import { LIFETIME_RULES, type Lifetime, type TransactOptions } from './transact.ts';
+import { LIFETIME_RULES, type Lifetime, type TransactOptions, transact } from './transact.ts';
 import { type Change, openView, toChange, tryDecode, type View } from './view.ts';
 
 /** A validator that implements Standard Schema, such as one of Zod, Valibot or ArkType. */
@@ -69,12 +69,12 @@ const JSON_CODEC: Codec = {
 
 /** Typed values under a prefix. Their keys are given and returned without it. */
 export class Collection<Value, Input = Value> {
-  private readonly keys: Namespace;
+  private readonly keys: Keyspace;
   private readonly schema: Schema<Value, Input> | undefined;
   private readonly codec: Codec;
 
   /** @internal */
-  constructor(keys: Namespace, options: CollectionOptions<Value, Input>) {
+  constructor(keys: Keyspace, options: CollectionOptions<Value, Input>) {
     const { schema, codec = JSON_CODEC } = checkOptions(options, RULES);
     this.keys = keys;
     this.schema = schema;
@@ -124,17 +124,21 @@ export class Collection<Value, Input = Value> {
     change: (current: Value | null) => Input | null | Promise<Input | null>,
     options: TransactOptions = {},
   ): Promise<Value | null> {
-    return this.keys.transact(async (tx) => {
-      const kv = await tx.get(key);
-      const input = await change(kv && (await this.read(kv)));
-      if (input === null) {
-        tx.delete(key);
-        return null;
-      }
-      const { bytes, value } = await this.prepare(key, input);
-      tx.put(key, bytes, { ignoreLease: kv !== null });
-      return value;
-    }, options);
+    return transact(
+      this.keys,
+      async (tx) => {
+        const kv = await tx.get(key);
+        const input = await change(kv && (await this.read(kv)));
+        if (input === null) {
+          tx.delete(key);
+          return null;
+        }
+        const { bytes, value } = await this.prepare(key, input);
+        tx.put(key, bytes, { ignoreLease: kv !== null });
+        return value;
+      },
+      options,
+    );
   }
 
   /**

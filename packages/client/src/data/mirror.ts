@@ -16,9 +16,9 @@ import { type Bytes, concatBytes, copyBytes, idOf } from '../base/bytes.ts';
 import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { allKeys, between, keyAfter, prefix as withPrefix } from '../base/range.ts';
 import { hasCode, throughOutages } from '../base/waiting.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import { absolute } from '../kv/key-prefix.ts';
 import { compare, op } from '../kv/txn.ts';
-import type { Namespace } from '../namespace.ts';
 
 export interface MirrorOptions {
   /** Keys that are copied; all when empty. */
@@ -64,8 +64,8 @@ const MAX_TXN_BYTES = 1024 * 1024;
 
 /** Runs while it is iterated. Each step is yielded after it has been written. */
 export async function* mirror(
-  source: Namespace,
-  destination: Namespace,
+  source: Keyspace,
+  destination: Keyspace,
   options: MirrorOptions = {},
 ): AsyncGenerator<MirrorStep, void, void> {
   const {

@@ -10,10 +10,10 @@ import { copyRange, type KeyRange, type KeySelector, oneKey, rangeContains } fro
 import { KeyValue, type RangeResult } from '../base/response.ts';
 import { isHistoryLost, throwIfAborted } from '../base/waiting.ts';
 import { untilWon } from '../keyspace/contention.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import { checkLifetime, type TtlOptions } from '../kv/kv.ts';
 import type { PutOptions } from '../kv/request.ts';
 import { type Comparison, compare, type Op, op } from '../kv/txn.ts';
-import type { Namespace } from '../namespace.ts';
 
 export interface TransactOptions extends AbortOptions {
   /**
@@ -43,7 +43,7 @@ export const LIFETIME_RULES: Rules<Lifetime> = { lease: is.id, ignoreLease: is.b
 
 /** @internal */
 export async function transact<T>(
-  client: Namespace,
+  client: Keyspace,
   work: (tx: Transaction) => T | Promise<T>,
   options: TransactOptions,
 ): Promise<T> {
@@ -72,7 +72,7 @@ class Run implements Transaction {
   isOver = false;
   /** A compaction or a restore has taken away the revision that it reads. */
   hasLostSnapshot = false;
-  private readonly client: Namespace;
+  private readonly client: Keyspace;
   private readonly signal: AbortSignal | undefined;
   /** Settles with the first read, which decides the revision of all others. */
   private firstRead: Promise<RangeResult> | undefined;
@@ -81,7 +81,7 @@ class Run implements Transaction {
   private readonly writes = new Map<string, Write>();
   private readonly added: Op[] = [];
 
-  constructor(client: Namespace, signal: AbortSignal | undefined) {
+  constructor(client: Keyspace, signal: AbortSignal | undefined) {
     this.client = client;
     this.signal = signal;
   }

@@ -13,7 +13,7 @@ import { copyRange, type KeyRange, type KeySelector } from '../base/range.ts';
 import { type KeyValue, withBytes } from '../base/response.ts';
 import { isHistoryLost, isOutage, sleep } from '../base/waiting.ts';
 import { readWithLeader, watchAfter } from '../keyspace/following.ts';
-import type { Namespace } from '../namespace.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 
 /**
  * A key's new state. Only a collection reports `invalid`, for a stored value that does not fit its schema.
@@ -93,7 +93,7 @@ export function toChange<Value>(key: string, now: Decoded<Value> | undefined): C
 
 /** @internal The first listing fails like any call, so that a wrong address or permission is noticed. */
 export async function openView<Value>(
-  client: Namespace,
+  client: Keyspace,
   selector: KeySelector,
   decode: Decode<Value>,
   options: AbortOptions,
@@ -118,7 +118,7 @@ class LiveView<Value> implements View<Value> {
 
   revision = 0;
   error: ClientError | null = null;
-  private readonly client: Namespace;
+  private readonly client: Keyspace;
   private readonly range: KeyRange;
   private readonly decode: Decode<Value>;
   /** By the `idOf` their keys. */
@@ -128,7 +128,7 @@ class LiveView<Value> implements View<Value> {
   /** When the content was last known to be current. Null while no watch follows the store. */
   private confirmedMs: number | null = null;
 
-  constructor(client: Namespace, range: KeyRange, decode: Decode<Value>) {
+  constructor(client: Keyspace, range: KeyRange, decode: Decode<Value>) {
     this.client = client;
     this.range = range;
     this.decode = decode;

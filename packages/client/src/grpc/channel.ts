@@ -3,7 +3,7 @@
  *
  * Most of what a unary call costs is its HTTP/2 stream. So the calls of a turn are sent at its end, each in
  * the cheapest way that the server is known to have:
- * 1. In a `Pipeline`, which is opened once calls come often.
+ * 1. In a `CallPipeline`, which is opened once calls come often.
  * 2. A get, with the other gets in one transaction (`MergedGets`), if the server lacks that service.
  * 3. On a stream of its own. Lists and large requests always go this way.
  */
@@ -24,7 +24,7 @@ import type {
 import { ChannelCall } from './channel-call.ts';
 import { GrpcConnection } from './connection.ts';
 import { isMergeable, MergedGets } from './merged-gets.ts';
-import { Pipeline, type PipelineEnd } from './pipeline.ts';
+import { CallPipeline, type PipelineEnd } from './pipeline.ts';
 
 /** Node takes some thousand unsent requests for a flood, and destroys the connection with all its calls. */
 const STREAMS_PER_TURN = 128;
@@ -46,7 +46,7 @@ class GrpcChannel implements Channel {
   /** False if the limits on messages are too low for several calls in one. */
   private readonly sharesMessages: boolean;
   /** Those that take calls or soon will: one for each token and value of `requireLeader`. */
-  private pipelines: Pipeline[] = [];
+  private pipelines: CallPipeline[] = [];
   private lacksPipeline = false;
   /** No pipeline is opened before, in epoch ms. */
   private pausedUntil = 0;
@@ -126,7 +126,7 @@ class GrpcChannel implements Channel {
   };
 
   /** The open pipeline for such calls, if there is one. Otherwise it may open one for later calls. */
-  private pipelineFor(head: CallHead, now: number): Pipeline | undefined {
+  private pipelineFor(head: CallHead, now: number): CallPipeline | undefined {
     for (const known of this.pipelines) {
       if (known.head.token !== head.token || known.head.requireLeader !== head.requireLeader) continue;
       known.isWanted = true;
@@ -147,7 +147,7 @@ class GrpcChannel implements Channel {
       this.lacksPipeline ||= end === 'unsupported';
     };
     try {
-      const opened: Pipeline = new Pipeline(this.connection, head, this.maxReceiveBytes, (end) => {
+      const opened: CallPipeline = new CallPipeline(this.connection, head, this.maxReceiveBytes, (end) => {
         this.pipelines = this.pipelines.filter((other) => other !== opened);
         onEnd(end);
       });

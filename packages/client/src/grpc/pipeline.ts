@@ -26,7 +26,7 @@ const MAX_TIMEOUT_MS = 2 ** 32 - 1;
  */
 export type PipelineEnd = 'spent' | 'unavailable' | 'unsupported';
 
-export class Pipeline {
+export class CallPipeline {
   readonly head: CallHead;
   /** Set by whoever has a call for it, also while it is opening. */
   isWanted = true;

@@ -4,7 +4,7 @@ import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { CALL_RULES, type CallOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { type KeyRange, keyAfter, prefixEnd, prefix as prefixRange, rangeContains } from '../base/range.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { callOptionsOf, checkSeparator } from '../rpc/own-service.ts';
 import { rangePages } from './range-pages.ts';
 
@@ -54,7 +54,7 @@ export function folderOf(key: Uint8Array, prefixLength: number, separator: Uint8
  * remain, so a child's count is the difference to the next child's.
  */
 export async function* children(
-  client: Client,
+  client: RootKeyspace,
   prefix: Uint8Array,
   options: ChildrenOptions,
 ): AsyncGenerator<Child, void, void> {

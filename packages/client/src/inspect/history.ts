@@ -7,7 +7,7 @@ import { WatchCanceledError } from '../base/errors.ts';
 import { CALL_RULES, type CallOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { KeyValue } from '../base/response.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { callOptionsOf, ifSupported, QUORATE } from '../rpc/own-service.ts';
 import { WatchHub } from '../watch/watch-hub.ts';
 
@@ -60,7 +60,11 @@ const MAX_LIMIT = 1_000;
 /** A server ignores a request for progress while the watch is behind, so it is repeated. */
 const ASK_EVERY_MS = 50;
 
-export async function history(client: Client, key: Uint8Array, options: HistoryOptions): Promise<History> {
+export async function history(
+  client: RootKeyspace,
+  key: Uint8Array,
+  options: HistoryOptions,
+): Promise<History> {
   checkOptions(options, HISTORY_RULES);
   const call = callOptionsOf(options);
   const revision = Number(checkInt64(options.revision) ?? 0);
@@ -78,7 +82,7 @@ export async function history(client: Client, key: Uint8Array, options: HistoryO
 
 /** Pages run from the newest version back. So it first finds where each begins, and then reads it again. */
 export async function* versions(
-  client: Client,
+  client: RootKeyspace,
   key: Uint8Array,
   options: VersionsOptions,
 ): AsyncGenerator<KeyVersion, void, void> {
@@ -102,7 +106,7 @@ export async function* versions(
 }
 
 async function readPage(
-  client: Client,
+  client: RootKeyspace,
   request: wire.Init<wire.HistoryRequest>,
   options: CallOptions,
 ): Promise<History> {
@@ -124,7 +128,7 @@ function toOrigin({ timeMs, user, address, expiredLease }: wire.Origin): Origin 
 
 /** Replays a watch, because reads alone cannot tell what came before a deletion. */
 async function* replay(
-  client: Client,
+  client: RootKeyspace,
   key: Uint8Array,
   options: CallOptions,
   onCompacted: (revision: number) => void,

@@ -3,7 +3,7 @@ import { type Bytes, copyBytes, toCount } from '../base/bytes.ts';
 import { localError } from '../base/errors.ts';
 import type { CallOptions } from '../base/options.ts';
 import { copyRange, type KeySelector } from '../base/range.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { QUORATE } from '../rpc/own-service.ts';
 import { type Child, type ChildrenOptions, children } from './children.ts';
 import {
@@ -23,10 +23,10 @@ import { type Usage, type UsageOptions, usage } from './usage.ts';
  * error for which `isUnsupported` is true.
  */
 export class Inspect {
-  private readonly client: Client;
+  private readonly client: RootKeyspace;
 
   /** @internal */
-  constructor(client: Client) {
+  constructor(client: RootKeyspace) {
     this.client = client;
   }
 

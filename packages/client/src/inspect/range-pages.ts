@@ -2,7 +2,7 @@
 import { type Init, type RangeRequest, type RangeResponse, services } from '@quorate/proto';
 import type { CallOptions } from '../base/options.ts';
 import { keyAfter } from '../base/range.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 
 const { Range } = services['etcdserverpb.KV'];
 
@@ -21,7 +21,7 @@ const KEY_OVERHEAD = 200;
  * @throws ClientError COMPACTED if the revision is compacted before the last page
  */
 export async function* rangePages(
-  client: Client,
+  client: RootKeyspace,
   request: Init<RangeRequest>,
   options: CallOptions = {},
   resumeAt: (lastKey: Uint8Array) => Uint8Array | null = keyAfter,

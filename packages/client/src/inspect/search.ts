@@ -6,7 +6,7 @@ import { CALL_RULES, type CallOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { type KeyRange, keyAfter } from '../base/range.ts';
 import { KeyValue } from '../base/response.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { callOptionsOf, ifSupported, QUORATE } from '../rpc/own-service.ts';
 import { rangePages } from './range-pages.ts';
 import { matcherOf } from './text-match.ts';
@@ -55,7 +55,7 @@ const DEFAULT_LIMIT = 100;
 const MAX_PAGES = 8;
 
 export async function search(
-  client: Client,
+  client: RootKeyspace,
   range: KeyRange,
   text: string,
   options: SearchOptions,

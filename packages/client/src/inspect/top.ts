@@ -4,7 +4,7 @@ import { type Bytes, checkInt64, toBytes, toCount } from '../base/bytes.ts';
 import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { CALL_RULES, type CallOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { callOptionsOf, checkSeparator, QUORATE } from '../rpc/own-service.ts';
 
 /** The calls that ended while they were counted, and the watches that were open at the end. */
@@ -56,7 +56,7 @@ const RULES: Rules<TopOptions> = {
   ...CALL_RULES,
 };
 
-export async function top(client: Client, options: TopOptions): Promise<Top> {
+export async function top(client: RootKeyspace, options: TopOptions): Promise<Top> {
   const { durationMs = 1_000, limit, depth, separator = '/' } = checkOptions(options, RULES);
   const request = {
     durationMs: checkInt64(durationMs),

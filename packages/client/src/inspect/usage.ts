@@ -5,7 +5,7 @@ import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { CALL_RULES, type CallOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { prefix as prefixRange } from '../base/range.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { callOptionsOf, checkSeparator, ifSupported, QUORATE } from '../rpc/own-service.ts';
 import { folderOf } from './children.ts';
 import { rangePages } from './range-pages.ts';
@@ -45,7 +45,7 @@ export interface UsageOptions extends CallOptions {
 const RULES: Rules<UsageOptions> = { separator: is.bytes, limit: is.integer, ...CALL_RULES };
 const DEFAULT_LIMIT = 20;
 
-export async function usage(client: Client, prefix: Uint8Array, options: UsageOptions): Promise<Usage> {
+export async function usage(client: RootKeyspace, prefix: Uint8Array, options: UsageOptions): Promise<Usage> {
   checkOptions(options, RULES);
   const separator = checkSeparator(toBytes(options.separator ?? '/'));
   const limit = (options.limit ?? 0) > 0 ? options.limit! : DEFAULT_LIMIT;
@@ -73,7 +73,7 @@ function toSpace({ name, keys, liveBytes, historyBytes }: wire.Space): Space {
 type Sum = { -readonly [Field in keyof Space]: Space[Field] };
 
 async function addUp(
-  client: Client,
+  client: RootKeyspace,
   prefix: Uint8Array,
   separator: Uint8Array,
   limit: number,

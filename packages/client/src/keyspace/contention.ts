@@ -5,7 +5,6 @@
  */
 import { ClientError } from '../base/errors.ts';
 import { sleep, unlessAborted } from '../base/waiting.ts';
-import type { RecipeClient } from '../recipes/client.ts';
 
 const MAX_PAUSE_MS = 1_000;
 /** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
@@ -18,7 +17,7 @@ const linesOfGroup = new WeakMap<object, Lines>();
 
 /** @param attempt returns null if another caller was faster */
 export async function contend<T>(
-  client: RecipeClient,
+  client: { readonly kv: object; readonly group?: object },
   key: string,
   signal: AbortSignal | undefined,
   attempt: () => Promise<T | null>,

@@ -3,8 +3,8 @@
 import type { CallOptions } from '../base/options.ts';
 import type { KeySelector } from '../base/range.ts';
 import { isHistoryLost, isTimeout, throughOutages } from '../base/waiting.ts';
-import type { Namespace } from '../namespace.ts';
 import type { Watch, WatchEvent, WatchOptions } from '../watch/watch.ts';
+import type { Keyspace } from './keyspace.ts';
 
 /** For a read that is repeated, however early its timeout was reported. */
 const MIN_RETRY_TIMEOUT_MS = 1_000;
@@ -34,7 +34,7 @@ type FollowOptions = Pick<WatchOptions, 'without' | 'signal'>;
 
 /** A watch of the changes after `revision`. */
 export function watchAfter(
-  client: Namespace,
+  client: Keyspace,
   selector: KeySelector,
   revision: number,
   options: FollowOptions,
@@ -50,7 +50,7 @@ export function watchAfter(
 
 /** Its events. They end at a compaction or a restore: the caller then reads again. */
 export async function* eventsAfter(
-  client: Namespace,
+  client: Keyspace,
   selector: KeySelector,
   revision: number,
   options: FollowOptions,

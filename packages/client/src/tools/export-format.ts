@@ -6,8 +6,8 @@
 import { limits } from '@quorate/proto';
 import { toBytes } from '../base/bytes.ts';
 import type { KeyRange } from '../base/range.ts';
-import type { Client } from '../connect.ts';
 import { rangePages } from '../inspect/range-pages.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 
 export interface ExportedKey {
   readonly key: Uint8Array;
@@ -30,7 +30,7 @@ export type ExportRecord = {
  * @returns the records of each page, and the number of keys from its start to the end of the range
  */
 export async function* exportPages(
-  client: Client,
+  client: RootKeyspace,
   { key, end: rangeEnd }: KeyRange,
   revision: bigint,
 ): AsyncGenerator<{ records: ExportRecord[]; count: number }, void, void> {

@@ -2,7 +2,7 @@
 import { limits } from '@quorate/proto';
 import { equalBytes, idOf } from '../base/bytes.ts';
 import type { KeyValue } from '../base/response.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { type Op, op } from '../kv/txn.ts';
 import { type ExportedKey, leaseName } from './export-format.ts';
 
@@ -14,10 +14,10 @@ export interface ImportStep {
 
 /** One import, which may take many batches. */
 export class Importer {
-  readonly #client: Client;
+  readonly #client: RootKeyspace;
   readonly #leases: NewLeases;
 
-  constructor(client: Client) {
+  constructor(client: RootKeyspace) {
     this.#client = client;
     this.#leases = new NewLeases(client);
   }
@@ -68,7 +68,10 @@ export async function* importBatches(
   if (batch.size > 0) yield [...batch.values()];
 }
 
-async function readStored(client: Client, batch: readonly ExportedKey[]): Promise<(KeyValue | undefined)[]> {
+async function readStored(
+  client: RootKeyspace,
+  batch: readonly ExportedKey[],
+): Promise<(KeyValue | undefined)[]> {
   const { responses } = await client.kv
     .txn()
     .do(...batch.map(({ key }) => op.get(key)))
@@ -87,10 +90,10 @@ function hasLeaseOf(stored: KeyValue, wanted: ExportedKey): boolean {
 
 /** Grants a lease for each one that the file names, so that a key that expires stays one. */
 class NewLeases {
-  readonly #client: Client;
+  readonly #client: RootKeyspace;
   readonly #granted = new Map<string, { readonly id: bigint; readonly usableUntilMs: number }>();
 
-  constructor(client: Client) {
+  constructor(client: RootKeyspace) {
     this.#client = client;
   }
 

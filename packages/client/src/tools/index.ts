@@ -10,5 +10,6 @@ export {
   parseExportLine,
 } from './export-format.ts';
 export { Importer, type ImportStep, importBatches } from './import.ts';
+export { histogramBuckets, metricSeries } from './metrics.ts';
 export { type RelayedStream, relayStream } from './relay.ts';
 export { startEnvironment } from './start-environment.ts';

@@ -2,7 +2,7 @@
 import type { Init, MethodDescriptor } from '@quorate/proto';
 import type { ClientError } from '../base/errors.ts';
 import type { CallOptions } from '../base/options.ts';
-import type { Client } from '../connect.ts';
+import type { RootKeyspace } from '../keyspace/keyspace.ts';
 
 export interface RelayedStream<Q> {
   send(request: Init<Q>): void;
@@ -15,7 +15,7 @@ export interface RelayedStream<Q> {
  * Opens a call that streams both ways. It is not opened again after a failure: the other client does that.
  */
 export async function relayStream<Q, R>(
-  client: Client,
+  client: RootKeyspace,
   method: MethodDescriptor<Q, R>,
   listener: { onMessage(response: R): void; onEnd(error: ClientError | null): void },
   options: CallOptions,

@@ -4,6 +4,9 @@
  *
  * This module must be evaluated before grpc-js. It is therefore imported first, and built as a file of its
  * own.
+ *
+ * Without it, users would need a banner in their bundler's settings. A test of the packed client bundles it
+ * with esbuild, and checks that no global is left.
  */
 const isBorrowed = !('require' in globalThis);
 if (isBorrowed) Object.assign(globalThis, { require: process.getBuiltinModule });

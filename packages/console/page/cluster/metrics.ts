@@ -1,4 +1,5 @@
 /** Reads a member's `/metrics`, and turns two readings into the figures of the charts. */
+import { histogramBuckets, metricSeries } from '@quorate/client/tools';
 
 /** A histogram's running counts, by their upper bounds in seconds. */
 type Buckets = ReadonlyMap<number, number>;
@@ -18,19 +19,9 @@ export type Figures = Readonly<Record<'callsPerSec' | 'latencyMs' | 'syncMs' | '
 
 /** Null if the text has no metrics. */
 export function parseMetrics(text: string, timeMs: number): Reading | null {
-  const samples = (name: string): RegExpExecArray[] => [
-    ...text.matchAll(new RegExp(`^${name}(\\{.*\\})? (\\S+)`, 'gm')),
-  ];
   const sum = (name: string): number | null =>
-    samples(name).reduce<number | null>((total, [, , value]) => (total ?? 0) + Number(value), null);
-  const buckets = (name: string): Buckets => {
-    const counts = new Map<number, number>();
-    for (const [, labels = '', value] of samples(`${name}_bucket`)) {
-      const bound = Number(/\ble="([^"]*)"/.exec(labels)?.[1]?.replace('+Inf', 'Infinity'));
-      counts.set(bound, (counts.get(bound) ?? 0) + Number(value));
-    }
-    return counts;
-  };
+    metricSeries(text, name).reduce<number | null>((total, { value }) => (total ?? 0) + value, null);
+  const buckets = (name: string): Buckets => histogramBuckets(text, name);
   if (sum('etcd_server_has_leader') === null) return null;
   const latency = buckets('etcd_server_request_duration_seconds');
   return {

@@ -8,6 +8,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { type Client, type TlsOptions, prefix as withPrefix } from '@quorate/client/core';
+import { metricSeries } from '@quorate/client/tools';
 import type { CommandLine, Run } from '../command.ts';
 import { readMetrics } from '../connection/metrics.ts';
 import type { Context } from '../context.ts';
@@ -199,8 +200,8 @@ export async function residentBytes(
   tls: TlsOptions | undefined,
 ): Promise<number> {
   for (const endpoint of endpoints) {
-    const match = /^process_resident_memory_bytes (\S+)$/m.exec(await readMetrics(endpoint, tls));
-    if (match !== null) return Number(match[1]);
+    const [memory] = metricSeries(await readMetrics(endpoint, tls), 'process_resident_memory_bytes');
+    if (memory !== undefined) return memory.value;
   }
   throw new CommandError(
     ExitCode.ERROR,

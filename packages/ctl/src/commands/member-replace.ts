@@ -17,7 +17,7 @@
  */
 
 import { ClientError } from '@quorate/client/core';
-import { startEnvironment } from '@quorate/client/tools';
+import { metricSeries, startEnvironment } from '@quorate/client/tools';
 import type * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
@@ -171,12 +171,15 @@ async function refuseIfInContact(
   const urls = witnesses.flatMap((member) => member.clientURLs);
   const { tls } = await context.connectOptions(urls);
   const pages = await Promise.all(urls.map((url) => readMetrics(url, tls)));
-  const isActive = new RegExp(`^etcd_network_active_peers\\{.*Remote="${hex(target.ID)}".*\\} [1-9]`, 'm');
-  const witness = urls.find((_, index) => isActive.test(pages[index]!));
+  const isActive = (page: string): boolean =>
+    metricSeries(page, 'etcd_network_active_peers').some(
+      ({ labels, value }) => labels.Remote === hex(target.ID) && value > 0,
+    );
+  const witness = urls.find((_, index) => isActive(pages[index]!));
   if (witness !== undefined)
     throw mayLive(target, `does not answer here, but ${witness} is still connected to it: it may be alive`);
   // etcd has no series of active peers until one has connected, so another one tells that these are metrics.
-  if (!pages.some((page) => /^etcd_server_has_leader /m.test(page)))
+  if (!pages.some((page) => metricSeries(page, 'etcd_server_has_leader').length > 0))
     throw mayLive(target, 'does not answer here, but no /metrics of the others tell whether they reach it');
 }
 

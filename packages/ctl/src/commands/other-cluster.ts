@@ -3,7 +3,7 @@ import type { ConnectOptions } from '@quorate/client/core';
 import type { FlagValues } from '../args/flags.ts';
 import { readCredentials } from '../connection/credentials.ts';
 import { readTlsFiles, withCertFile } from '../connection/tls-files.ts';
-import type { Io } from '../context.ts';
+import type { Io } from '../io/io.ts';
 
 export async function otherClusterOptions(
   io: Io,

@@ -1,8 +1,9 @@
 /** top: who calls the cluster, and for what. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Activity, isUnsupported, type Top, toBytes } from '@quorate/client/core';
+import { metricSeries } from '@quorate/client/tools';
 import type { Run } from '../command.ts';
-import { metricValues, readMetrics } from '../connection/metrics.ts';
+import { readMetrics } from '../connection/metrics.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { interruption } from '../io/interrupt.ts';
@@ -87,13 +88,11 @@ async function fromMetrics(
   const newRow = (name: string) => ({ name: toBytes(name), calls: 0, errors: 0, ...unknown });
   const [total, byMethod] = [newRow(''), new Map<string, ReturnType<typeof newRow>>()];
   const count = (text: string, sign: number): void => {
-    for (const { labels, value } of metricValues(text, 'grpc_server_handled_total')) {
-      const name = [/grpc_service="(?:[^"]*\.)?([^"]*)"/, /grpc_method="([^"]*)"/]
-        .map((label) => label.exec(labels)?.[1])
-        .join('/');
+    for (const { labels, value } of metricSeries(text, 'grpc_server_handled_total')) {
+      const name = `${labels.grpc_service?.split('.').at(-1)}/${labels.grpc_method}`;
       for (const row of [total, byMethod.getOrInsertComputed(name, newRow)]) {
         row.calls += sign * value;
-        if (!labels.includes('grpc_code="OK"')) row.errors += sign * value;
+        if (labels.grpc_code !== 'OK') row.errors += sign * value;
       }
     }
   };

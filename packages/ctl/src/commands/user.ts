@@ -2,8 +2,8 @@
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import { splitUser } from '../connection/credentials.ts';
-import type { Io } from '../context.ts';
 import { badArgs } from '../exit.ts';
+import type { Io } from '../io/io.ts';
 import { promptPassword } from '../io/prompt.ts';
 import { readLine } from '../io/stdin.ts';
 import { authReport, roleReport } from '../output/auth.ts';

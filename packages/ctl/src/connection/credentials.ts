@@ -1,6 +1,6 @@
 /** Turns `--user` and `--password`, or their `--dest-` counterparts, into a client's credentials. */
 import type { Credentials } from '@quorate/client/core';
-import type { Io } from '../context.ts';
+import type { Io } from '../io/io.ts';
 
 /** Splits `name:password` at the first colon. The password is undefined when there is no colon. */
 export function splitUser(text: string): { name: string; password: string | undefined } {

@@ -41,12 +41,6 @@ export async function readMetrics(endpoint: string, tls: TlsOptions | undefined)
   return (await scrape(endpoint, tls))?.text ?? '';
 }
 
-/** The series of one metric, in the order of the text. */
-export function metricValues(text: string, name: string): { labels: string; value: number }[] {
-  const series = text.matchAll(new RegExp(`^${name}(?:\\{(.*)\\})? (\\S+)`, 'gm'));
-  return Array.from(series, ([, labels = '', value]) => ({ labels, value: Number(value) }));
-}
-
 /** `fetch` cannot be given certificates. */
 function request(url: string, tls: TlsOptions = {}): Promise<IncomingMessage> {
   const options = {

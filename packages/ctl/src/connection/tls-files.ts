@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import type { ConnectOptions } from '@quorate/client/core';
 import { parseCertificates, parsePrivateKey } from '@quorate/go-compat/tls';
-import type { Io } from '../context.ts';
 import { badArgs, systemErrorText } from '../exit.ts';
+import type { Io } from '../io/io.ts';
 
 export interface TlsPaths {
   /** Empty: none. */

@@ -1,7 +1,8 @@
 /** Judges a cluster by its facts. Each finding says what is wrong, and then what to do. */
+
+import { histogramBuckets, metricSeries } from '@quorate/client/tools';
 import type { QuorateStatus } from '@quorate/proto';
 import { limits } from '@quorate/proto';
-import { metricValues } from '../connection/metrics.ts';
 import { countOf } from '../output/display.ts';
 import { formatBytes } from '../text/go-values.ts';
 import type { ClusterFacts, MemberFacts } from './facts.ts';
@@ -16,7 +17,7 @@ type Check = (up: readonly Answering[], cluster: ClusterFacts) => Iterable<Findi
 const DAY_MS = 86_400_000;
 
 const metric = ({ scrape }: MemberFacts, name: string): number | undefined =>
-  metricValues(scrape?.text ?? '', name)[0]?.value;
+  metricSeries(scrape?.text ?? '', name)[0]?.value;
 const size = (bytes: number | bigint): string => formatBytes(BigInt(Math.round(Number(bytes))));
 const namesOf = (members: readonly MemberFacts[]): string => members.map(({ name }) => name).join(', ');
 
@@ -70,10 +71,9 @@ const versions: Check = function* (up) {
 
 const disks: Check = function* (up) {
   for (const one of up) {
-    const buckets = metricValues(one.scrape?.text ?? '', 'etcd_disk_wal_fsync_duration_seconds_bucket');
-    const syncs = buckets.at(-1)?.value ?? 0;
-    const quick =
-      buckets.findLast(({ labels }) => Number(/le="(.*?)"/.exec(labels)?.[1]) <= 0.128)?.value ?? syncs;
+    const buckets = [...histogramBuckets(one.scrape?.text ?? '', 'etcd_disk_wal_fsync_duration_seconds')];
+    const syncs = buckets.at(-1)?.[1] ?? 0;
+    const quick = buckets.findLast(([boundSec]) => boundSec <= 0.128)?.[1] ?? syncs;
     if (syncs >= 100 && quick < 0.99 * syncs)
       yield [
         'warning',
@@ -87,7 +87,7 @@ const disks: Check = function* (up) {
         'Repair its volume, or replace the member.',
       ];
     const free = Math.min(
-      ...metricValues(one.scrape?.text ?? '', 'quorate_disk_free_bytes').map(({ value }) => value),
+      ...metricSeries(one.scrape?.text ?? '', 'quorate_disk_free_bytes').map(({ value }) => value),
     );
     // Snapshots and defragmentation each need a copy of the database.
     const needed = 2 * Number(one.status.dbSizeInUse) + 2 ** 28;
@@ -186,7 +186,7 @@ const clocks: Check = function* (up) {
 
 const certificates: Check = function* (up, { nowMs }) {
   for (const { name, scrape } of up) {
-    const loaded = metricValues(scrape?.text ?? '', 'quorate_tls_expiry_timestamp_seconds');
+    const loaded = metricSeries(scrape?.text ?? '', 'quorate_tls_expiry_timestamp_seconds');
     const endMs = Math.min(
       scrape?.certificateEndMs ?? Number.POSITIVE_INFINITY,
       ...loaded.map(({ value }) => 1000 * value),

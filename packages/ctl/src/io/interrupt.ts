@@ -1,8 +1,8 @@
 /** Lets long-running commands end cleanly on SIGINT, SIGTERM or `io.interrupt`. */
-import type { Context } from '../context.ts';
+import type { Io } from './io.ts';
 
 /** @returns a signal that is aborted at the first of these, and a way to stop listening */
-export function interruption(context: Pick<Context, 'io'>): { readonly signal: AbortSignal; stop(): void } {
+export function interruption(context: { readonly io: Io }): { readonly signal: AbortSignal; stop(): void } {
   const aborter = new AbortController();
   const abort = (): void => aborter.abort(new Error('interrupted'));
   const { interrupt } = context.io;
@@ -23,7 +23,7 @@ export function interruption(context: Pick<Context, 'io'>): { readonly signal: A
 }
 
 /** Keeps a second SIGINT or SIGTERM from ending the process during `work`, as it does at other times. */
-export async function survivingSignals<T>(context: Pick<Context, 'io'>, work: () => Promise<T>): Promise<T> {
+export async function survivingSignals<T>(context: { readonly io: Io }, work: () => Promise<T>): Promise<T> {
   if (context.io.interrupt !== undefined) return work();
   const ignore = (): void => {};
   process.on('SIGINT', ignore);

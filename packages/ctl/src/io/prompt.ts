@@ -1,8 +1,8 @@
 /** Asks for a password without echoing it. */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import type { Io } from '../context.ts';
 import { CommandError } from '../exit.ts';
+import type { Io } from './io.ts';
 import { readLine } from './stdin.ts';
 
 /** The exit code that shells report for a program ended by SIGINT. */

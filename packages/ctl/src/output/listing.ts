@@ -1,5 +1,5 @@
 /** Prints the results of the everyday commands while they arrive: as lines, or as one JSON object each. */
-import type { Context } from '../context.ts';
+import type { Destination } from './destination.ts';
 import { forTerminal, type Json, writeJson } from './json.ts';
 import { checkFormat } from './report.ts';
 import { type Paint, painter } from './terminal.ts';
@@ -8,13 +8,13 @@ import { type Paint, painter } from './terminal.ts';
 const PIECE_LENGTH = 64 * 1024;
 
 export class Listing implements AsyncDisposable {
-  readonly #context: Context;
+  readonly #context: Destination;
   readonly #format: string;
   readonly #paint: Paint;
   #pending = '';
 
   /** @param format by default that of `--write-out` */
-  constructor(context: Context, format: string = context.globals.string('write-out')) {
+  constructor(context: Destination, format: string = context.globals.string('write-out')) {
     checkFormat(format, ['simple', 'json']);
     this.#context = context;
     this.#format = format;

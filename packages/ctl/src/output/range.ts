@@ -1,7 +1,7 @@
 /** Prints the answer of `get` page by page. The output equals that of one response with all the keys. */
 import { type KeyValue, RangeResponse } from '@quorate/proto';
-import type { Context } from '../context.ts';
 import { hex } from '../text/go-values.ts';
+import type { Destination } from './destination.ts';
 import { displayLine } from './display.ts';
 import * as fields from './fields.ts';
 import { messageToJson, writeJson } from './json.ts';
@@ -20,7 +20,7 @@ interface RangeLayout {
 
 /** @param pages of which the first has the header and the count, and the last says whether there is more */
 export async function printRange(
-  context: Context,
+  context: Destination,
   pages: AsyncIterable<RangeResponse> | Iterable<RangeResponse>,
   valueOnly: boolean,
 ): Promise<void> {

@@ -1,6 +1,6 @@
 /** What only a person at a terminal gets: colour, and a line that shows progress. */
 import { styleText } from 'node:util';
-import type { Io } from '../context.ts';
+import type { Io } from '../io/io.ts';
 
 export type Style = 'blue' | 'bold' | 'cyan' | 'dim' | 'green' | 'red' | 'yellow';
 export type Paint = (style: Style, text: string) => string;

@@ -4,8 +4,8 @@ import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../args/flags
 import { PROGRAM } from '../catalog/catalog.ts';
 import { flagLines } from '../catalog/help-text.ts';
 import { versionText } from '../commands/version.ts';
-import type { Io } from '../context.ts';
 import { CommandError } from '../exit.ts';
+import type { Io } from '../io/io.ts';
 import { type V2Command, v2Commands, v2Globals } from './catalog.ts';
 import { RequestError, V2Exit } from './errors.ts';
 

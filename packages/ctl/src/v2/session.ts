@@ -4,7 +4,7 @@ import { dialOptions } from '@quorate/go-compat/tls';
 import type { FlagValues } from '../args/flags.ts';
 import { discover } from '../connection/discovery.ts';
 import { readTlsFiles, trustCertFile } from '../connection/tls-files.ts';
-import type { Io } from '../context.ts';
+import type { Io } from '../io/io.ts';
 import { promptPassword } from '../io/prompt.ts';
 import { type ClientOptions, V2Client } from './client.ts';
 import { failure, prefixed, RequestError, UnavailableError, V2Exit } from './errors.ts';
