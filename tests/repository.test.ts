@@ -198,6 +198,18 @@ const LAYERS: Record<string, readonly string[]> = {
     ],
     ...['doctor', 'commands', 'move', 'catalog', 'v2', 'run.ts', 'main.ts', 'index.ts'],
   ],
+  mvcc: [
+    ...['assert.ts', 'bytes.ts', 'callbacks.ts', 'prefetch.ts', 'steps.ts', 'collections', 'failpoints.ts'],
+    ...['node', 'start-worker.ts', 'format', 'revision-gaps.ts', 'snapshot-types.ts', 'types.ts'],
+    ...['backend', 'options.ts', 'rows', 'lsm', 'memtable', 'key-set.ts', 'records', 'range-cache', 'read'],
+    ...['transaction', 'compaction', 'writer', 'snapshot', 'flush', 'watch'],
+    ...['recovery.ts', 'upgrade.ts', 'scrub.ts', 'store.ts', 'index.ts'],
+  ],
+  'grpc-server': [
+    ...['handler.ts', 'http-exchange.ts', 'limits.ts', 'options.ts', 'stats.ts', 'shared-gauges.ts'],
+    ...['input-budget.ts', 'read-pacer.ts', 'peer.ts', 'slot-list.ts', 'unpinned.ts', 'unsafe'],
+    ...['hpack', 'http2', 'grpc', 'http', 'node', 'client', 'relay', 'server.ts', 'index.ts'],
+  ],
 };
 
 const folderOf = (path: string) => path.split('/')[0]!;

@@ -17,16 +17,15 @@ export {
   type UnaryCall,
   type UnaryHandler,
 } from './handler.ts';
-// Plain HTTP on the same port
-export type { HttpExchange, HttpExchangeListener, HttpHandOver } from './http/exchange.ts';
 export { nodeHttpHandOver } from './http/node-http.ts';
+// Plain HTTP on the same port
+export type { HttpExchange, HttpExchangeListener, HttpHandOver } from './http-exchange.ts';
 // Limits
 export { defaultLimits, type Limits, type Rate } from './limits.ts';
 // Clock and timers
 export { nodeEnv } from './node/env.ts';
 // Callers
 export { afterHandshake } from './node/handshake-end.ts';
-export { commonNameIn, commonNameOf, peerAddressOf, remoteAddressOf } from './node/peer.ts';
 // Delays beyond Node's limit
 export { setLongTimer } from './node/timer.ts';
 // Server
@@ -44,6 +43,7 @@ export {
   type ServerStats,
   type TransportEnv,
 } from './options.ts';
+export { commonNameIn, commonNameOf, peerAddressOf, remoteAddressOf } from './peer.ts';
 export { createGrpcServer } from './server.ts';
 export { createSharedGauges } from './shared-gauges.ts';
 // For handlers that keep bytes for long

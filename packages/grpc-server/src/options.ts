@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
 import type { CallContext, HandlerTable, Status } from './handler.ts';
-import type { HttpHandOver } from './http/exchange.ts';
+import type { HttpHandOver } from './http-exchange.ts';
 import type { Limits } from './limits.ts';
 
 export interface GrpcServerOptions {

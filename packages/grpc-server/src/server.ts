@@ -8,7 +8,6 @@ import type { TLSSocket } from 'node:tls';
 import { Budget, turnMsOf } from '@quorate/runtime';
 import { isGrpcContentType } from './grpc/content-type.ts';
 import { DeadlineWheel } from './grpc/deadline.ts';
-import { ReassemblyPool } from './grpc/reassembly-pool.ts';
 import { readGrpcRequest } from './grpc/request.ts';
 import { StreamCallImpl } from './grpc/stream-call.ts';
 import { recurringFields, trailersOnly } from './grpc/trailers.ts';
@@ -20,14 +19,13 @@ import { ChunkPool } from './http2/chunk-pool.ts';
 import { Connection, type ConnectionHost } from './http2/connection.ts';
 import { TokenBucket } from './http2/flood-guard.ts';
 import { ProbePacer } from './http2/probe-pacer.ts';
+import { ReassemblyPool } from './http2/reassembly-pool.ts';
 import type { RequestHead } from './http2/request-head.ts';
 import type { Stream, StreamConsumer } from './http2/stream.ts';
 import { InputBudget } from './input-budget.ts';
 import { defaultLimits, type Limits } from './limits.ts';
 import { nodeEnv } from './node/env.ts';
 import { afterHandshake } from './node/handshake-end.ts';
-import { identifyPeer, isTls, type PeerInfo } from './node/peer.ts';
-import { ReadPacer } from './node/read-pacer.ts';
 import { sniffProtocol } from './node/sniff.ts';
 import { SocketWire } from './node/socket-wire.ts';
 import {
@@ -42,6 +40,8 @@ import {
   type ServerStats,
   type TransportEnv,
 } from './options.ts';
+import { identifyPeer, isTls, type PeerInfo } from './peer.ts';
+import { ReadPacer } from './read-pacer.ts';
 import { SharedGauges } from './shared-gauges.ts';
 import { SlotList } from './slot-list.ts';
 import { type Counters, newCounters } from './stats.ts';

@@ -3,7 +3,7 @@
  *
  *   node --conditions=@quorate/source packages/mvcc/bench/snapshots.ts [KEYS] [VALUE BYTES]
  */
-import type { SnapshotSink, SnapshotSource } from '../src/snapshot/types.ts';
+import type { SnapshotSink, SnapshotSource } from '../src/snapshot-types.ts';
 import { benchStore, promised, putMany } from './support.ts';
 
 const keys = Number(process.argv[2] ?? 1_000_000);

@@ -1,5 +1,5 @@
 import { latin1 } from './bytes.ts';
-import { KeyMap } from './key-map.ts';
+import { KeyMap } from './collections/key-map.ts';
 import { KeyArena, UNKNOWN } from './memtable/key-arena.ts';
 
 /** Counts distinct keys, without an object for each. A deleted key keeps its memory. */

@@ -2,10 +2,17 @@
 
 import type { Scheduler } from '@quorate/runtime';
 import type { Backend } from './backend/backend.ts';
-import { PASS_RECORDS } from './compaction/removal.ts';
+import type { Done } from './callbacks.ts';
 import type { MvccFailpoint } from './failpoints.ts';
-import type { Done } from './types.ts';
-import type { Conversion } from './upgrade.ts';
+
+/** Reported when a conversion begins, and again when it is complete. */
+export interface Conversion {
+  readonly from: number;
+  readonly to: number;
+  /** The size of the data. */
+  readonly bytes: number;
+  readonly isComplete: boolean;
+}
 
 export interface StoreOptions {
   /** A folder for LMDB's files (made when missing, mode 0700), or a backend such as `memoryBackend()`. */
@@ -161,7 +168,8 @@ export const DEFAULT_LIMITS: StoreLimits = {
   sliceMs: 2,
   overtakenReadMs: 10_000,
   removeSliceRecords: 2_000,
-  removePassRecords: PASS_RECORDS,
+  // The marks of such a pass take about 13 MB, or twice that if every record is a tombstone.
+  removePassRecords: 1 << 20,
   repackBytes: 512 << 10,
   freeListEntries: 0,
   freeListBelowBytes: Number.POSITIVE_INFINITY,

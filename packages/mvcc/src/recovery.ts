@@ -8,11 +8,11 @@ import { BackendError, type BackendReader, corruption, damageError } from './bac
 import { EMPTY } from './bytes.ts';
 import { KeyValueParts, readKeyValue } from './format/key-value.ts';
 import { RecordFields, RecordHeader, readRecordHeader } from './format/log-record.ts';
-import { openMetaRow } from './format/meta-row.ts';
-import { checkState, FORMAT, readApplied, readManifest } from './format/state.ts';
 import { META } from './format/tables.ts';
-import { damageNear } from './read/checked-scan.ts';
 import type { ReadView } from './read/view.ts';
+import { damageNear } from './records/checked-scan.ts';
+import { openMetaRow } from './rows/meta-row.ts';
+import { checkState, FORMAT, readApplied, readManifest } from './rows/state.ts';
 
 /**
  * Nothing refers to the rows of `state` and `meta`, so one on a damaged page, or with a damaged key, would

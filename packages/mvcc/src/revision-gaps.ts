@@ -6,8 +6,8 @@
  * table, so snapshots carry it: the last revision before it, then the first one after it or nothing.
  */
 import { EMPTY } from './bytes.ts';
+import type { RowVisitor } from './callbacks.ts';
 import { readMain, writeUint64 } from './format/revision.ts';
-import type { RowVisitor } from './types.ts';
 
 export const GAPS_TABLE = 'revision_gaps';
 

@@ -7,14 +7,14 @@
 import type { BackendReader } from './backend/backend.ts';
 import { lmdbBackend } from './backend/lmdb/backend.ts';
 import { EMPTY, successor } from './bytes.ts';
-import { openMetaRow } from './format/meta-row.ts';
-import { checkState, readApplied, readManifest, readOlderState } from './format/state.ts';
 import { META } from './format/tables.ts';
 import { restartCount } from './lsm/block.ts';
 import { readChecksums, Slot, verified } from './lsm/checksums.ts';
 import { Part, readPart, readRow } from './lsm/rows.ts';
 import { mapSizeFor } from './options.ts';
-import { checkedScan } from './read/checked-scan.ts';
+import { checkedScan } from './records/checked-scan.ts';
+import { openMetaRow } from './rows/meta-row.ts';
+import { checkState, readApplied, readManifest, readOlderState } from './rows/state.ts';
 
 /** A row counts as so many bytes besides its own. */
 const ROW_COST_BYTES = 128;

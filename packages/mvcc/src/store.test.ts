@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { Harness } from '../test/model/harness.ts';
 import { carry, compact, open, put } from '../test/snapshot/stores.ts';
 import { memoryBackend } from './backend/memory.ts';
-import { emptyManifest, FORMAT, readApplied, writeApplied, writeManifest } from './format/state.ts';
+import { emptyManifest, FORMAT, readApplied, writeApplied, writeManifest } from './rows/state.ts';
 import { CompactedError, StoreBusyError } from './types.ts';
 
 test.each([

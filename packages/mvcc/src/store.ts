@@ -8,11 +8,9 @@ import { assert } from './assert.ts';
 import type { Backend, BackendReader } from './backend/backend.ts';
 import { type LmdbOptions, lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
 import { freeDiskBytes } from './backend/lmdb/folder.ts';
+import type { Callback, Done, RowVisitor } from './callbacks.ts';
 import { Flusher } from './flush/flusher.ts';
-import { metaTable } from './format/tables.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
-import { PageRead } from './range-cache/page-read.ts';
-import { SelectionRead } from './range-cache/selection-read.ts';
 import { annotationFrom } from './read/annotations.ts';
 import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
@@ -20,26 +18,28 @@ import { HistoryHash } from './read/hash.ts';
 import { HistoryFoldRead } from './read/history-fold.ts';
 import type { HistoryPin, HistoryRead } from './read/history-pins.ts';
 import { KeyHistoryRead } from './read/key-history.ts';
+import { PageRead } from './read/page-read.ts';
 import { skipQuiet } from './read/quiet-scan.ts';
 import { readEventsOf } from './read/range-events.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
 import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
+import { SelectionRead } from './read/selection-read.ts';
 import { Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
 import { checkFormat, checkSmallTables, replayLogTail } from './recovery.ts';
 import type { RevisionGaps } from './revision-gaps.ts';
+import { metaTable } from './rows/key-codec.ts';
 import { Scrub } from './scrub.ts';
 import { type OpenSnapshot, SnapshotReader } from './snapshot/open-snapshot.ts';
 import { inlineReceiver, StoreSink, threadedReceiver } from './snapshot/sink.ts';
 import { chunkSource } from './snapshot/source.ts';
-import type { SnapshotSink, SnapshotSource } from './snapshot/types.ts';
-import { TransactionSlot } from './transaction-slot.ts';
+import type { SnapshotSink, SnapshotSource } from './snapshot-types.ts';
+import { TransactionSlot } from './transaction/transaction-slot.ts';
+import type { StoreTransaction } from './transaction/write-transaction.ts';
 import {
-  type Callback,
   type Cancellable,
   CompactedError,
-  type Done,
   type EventBatch,
   type HashResult,
   type HistoryFold,
@@ -53,7 +53,6 @@ import {
   type RangeResult,
   ReadCancelledError,
   type RevisionAnnotation,
-  type RowVisitor,
   type Selection,
   type SelectionOptions,
   type Store,
@@ -65,7 +64,6 @@ import {
   type WriteTransaction,
 } from './types.ts';
 import { upgradeFormat } from './upgrade.ts';
-import type { StoreTransaction } from './write-transaction.ts';
 import { lazyWriter } from './writer/lazy-writer.ts';
 import { checkWriterScript, inlineWriter, threadedWriter, type WriterPort } from './writer/port.ts';
 

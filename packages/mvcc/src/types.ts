@@ -9,16 +9,10 @@
  * therefore `bigint`. Nothing here knows of gRPC, Raft or etcd's requests.
  */
 
+import type { Callback, Done, RowVisitor } from './callbacks.ts';
 import type { RevisionGaps } from './revision-gaps.ts';
-import type { SnapshotSink, SnapshotSource, StoreSnapshot } from './snapshot/types.ts';
+import type { SnapshotSink, SnapshotSource, StoreSnapshot } from './snapshot-types.ts';
 import type { Steps } from './steps.ts';
-
-/** Called exactly once, with null on success. */
-export type Done = (error: Error | null) => void;
-/** Called exactly once, with an error or a result. */
-export type Callback<T> = (error: Error | null, result: T | null) => void;
-/** Returns false to stop the scan. */
-export type RowVisitor = (key: Uint8Array, value: Uint8Array) => boolean;
 
 export interface HashResult {
   readonly hash: number;

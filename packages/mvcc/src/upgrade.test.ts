@@ -9,8 +9,8 @@ import { type Backend, BackendError } from './backend/backend.ts';
 import { lmdbBackend } from './backend/lmdb/backend.ts';
 import { memoryBackend } from './backend/memory.ts';
 import { revisionKey } from './format/revision.ts';
-import { readOlderState } from './format/state.ts';
 import type { StoreOptions } from './options.ts';
+import { readOlderState } from './rows/state.ts';
 import { upgradeFormat } from './upgrade.ts';
 
 /** Writes a history whose compaction is not yet removed. @returns its dump */

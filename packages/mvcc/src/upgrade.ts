@@ -3,6 +3,7 @@
  * built anew on the way. Only the final rename changes what is in use, so after a crash the conversion starts
  * over, and after a failure the earlier release still opens the store.
  */
+
 import {
   type Backend,
   BackendError,
@@ -11,6 +12,7 @@ import {
   type StagingDatabase,
 } from './backend/backend.ts';
 import { copyBytes, EMPTY, successor } from './bytes.ts';
+import type { Row } from './collections/sorted-rows.ts';
 import { KeyValueParts } from './format/key-value.ts';
 import {
   CHECKSUM_BYTES,
@@ -19,14 +21,14 @@ import {
   RecordHeader,
   readRecordHeader,
 } from './format/log-record.ts';
-import { sealMetaRow } from './format/meta-row.ts';
 import { readMain, readSub, revisionKey } from './format/revision.ts';
-import { FORMAT, type OlderState, readOlderState, writeApplied, writeRemoval } from './format/state.ts';
 import { LOG, META } from './format/tables.ts';
 import { RecordSegment } from './memtable/record-segment.ts';
+import type { Conversion } from './options.ts';
 import { checkRowCount, readHead } from './recovery.ts';
+import { sealMetaRow } from './rows/meta-row.ts';
+import { FORMAT, type OlderState, readOlderState, writeApplied, writeRemoval } from './rows/state.ts';
 import { readUntrustedKeyValue } from './snapshot/untrusted-record.ts';
-import type { Row } from './sorted-rows.ts';
 import { appendRecords } from './writer/batches.ts';
 import { IndexLoader, type LoadOptions } from './writer/index-loader.ts';
 
@@ -37,15 +39,6 @@ const ROW_COST_BYTES = 256;
 /** The copy's size, relative to the pages in use. It has checksums, and building its index leaves holes. */
 const GROWTH = 1.2;
 const NAME = 'upgrade';
-
-/** Reported when a conversion begins, and again when it is complete. */
-export interface Conversion {
-  readonly from: number;
-  readonly to: number;
-  /** The size of the data. */
-  readonly bytes: number;
-  readonly isComplete: boolean;
-}
 
 export interface UpgradeOptions extends LoadOptions {
   /** Null if that is not known. */

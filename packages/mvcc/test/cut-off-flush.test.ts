@@ -1,7 +1,7 @@
 /** Recovery after crashes have interrupted flushes and merges of the index. */
 import { expect, test } from 'vitest';
 import { memoryBackend } from '../src/backend/memory.ts';
-import { readManifest } from '../src/format/state.ts';
+import { readManifest } from '../src/rows/state.ts';
 import { type MvccStore, openStore } from '../src/store.ts';
 
 const KEYS = 300;

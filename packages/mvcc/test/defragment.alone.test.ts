@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { storeFiles } from '../src/backend/lmdb/folder.ts';
 import { memoryBackend } from '../src/backend/memory.ts';
 import type { MvccFailpoint } from '../src/failpoints.ts';
-import type { StoreSnapshot } from '../src/snapshot/types.ts';
+import type { StoreSnapshot } from '../src/snapshot-types.ts';
 import { Harness, TINY } from './model/harness.ts';
 import { compact, open, put, remove, settled } from './snapshot/stores.ts';
 

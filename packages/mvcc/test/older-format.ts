@@ -1,8 +1,8 @@
 /** Turns a store back into one of format 2. `tests/upgrade` has folders that the real releases wrote. */
 import type { Backend } from '../src/backend/backend.ts';
 import { copyBytes, EMPTY } from '../src/bytes.ts';
+import type { Row } from '../src/collections/sorted-rows.ts';
 import { CHECKSUM_BYTES, FIXED_BYTES, hasLargeValue } from '../src/format/log-record.ts';
-import type { Row } from '../src/sorted-rows.ts';
 
 const LARGE_VALUE = 16;
 

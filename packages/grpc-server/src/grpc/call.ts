@@ -9,16 +9,16 @@ import type { Budget } from '@quorate/runtime';
 import { type CallContext, type ResponseFields, Status } from '../handler.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
 import type { CallLane } from '../http2/call-lane.ts';
+import type { ReassemblyPool } from '../http2/reassembly-pool.ts';
 import type { CloseReason, Stream, StreamHost } from '../http2/stream.ts';
 import type { Limits } from '../limits.ts';
-import type { PeerInfo } from '../node/peer.ts';
 import type { CallObserver, GrpcServerOptions, RefusalReason } from '../options.ts';
+import type { PeerInfo } from '../peer.ts';
 import type { Counters } from '../stats.ts';
 import type { DeadlineEntry, DeadlineWheel } from './deadline.ts';
 import { GrpcError } from './errors.ts';
 import { decompress } from './message.ts';
 import { encodeFields, type RequestMetadata } from './metadata.ts';
-import type { ReassemblyPool } from './reassembly-pool.ts';
 import type { GrpcRequest } from './request.ts';
 import { Block, headWith, trailers, trailersOnly, trailersOnlyWith, trailersWith } from './trailers.ts';
 

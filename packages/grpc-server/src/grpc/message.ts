@@ -11,9 +11,9 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { Status } from '../handler.ts';
 import { MESSAGE_PREFIX_BYTES } from '../http2/frame-writer.ts';
+import type { ReassemblyPool } from '../http2/reassembly-pool.ts';
 import type { Counters } from '../stats.ts';
 import { GrpcError } from './errors.ts';
-import type { ReassemblyPool } from './reassembly-pool.ts';
 
 const none = Buffer.alloc(0);
 /** With 16 kB frames, this lets a message of up to 128 kB be copied only once. */

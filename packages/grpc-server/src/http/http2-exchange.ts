@@ -2,11 +2,11 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { encodeLiteral, type FieldPair } from '../hpack/encoder.ts';
+import type { HttpExchange, HttpExchangeListener, HttpHandOver } from '../http-exchange.ts';
 import { ErrorCode } from '../http2/frame.ts';
 import { isFieldName, isFieldValue, type RequestHead } from '../http2/request-head.ts';
 import type { CloseReason, Stream, StreamConsumer } from '../http2/stream.ts';
 import { HELD_SHARE_WITHOUT_TIMEOUT } from '../limits.ts';
-import type { HttpExchange, HttpExchangeListener, HttpHandOver } from './exchange.ts';
 
 /** RFC 9113 §8.2.2 forbids these in HTTP/2. */
 const connectionSpecific = new Set([

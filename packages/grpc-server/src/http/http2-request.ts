@@ -1,7 +1,7 @@
 /** An HTTP/2 request with the members of `http.IncomingMessage` that handlers use. */
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
-import type { HttpExchange } from './exchange.ts';
+import type { HttpExchange } from '../http-exchange.ts';
 
 /** Fields of which only the first counts, as in Node's own parser; the rest are joined with ", ". */
 const singular = new Set([

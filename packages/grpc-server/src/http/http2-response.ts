@@ -1,7 +1,7 @@
 /** The answer to an HTTP/2 request with the members of `http.ServerResponse` that handlers use. */
 import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
-import type { HttpExchange } from './exchange.ts';
+import type { HttpExchange } from '../http-exchange.ts';
 import type { Http2Request } from './http2-request.ts';
 
 type HeaderValue = number | string | readonly string[];

@@ -12,7 +12,7 @@
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { HttpExchange, HttpExchangeListener, HttpHandOver } from './exchange.ts';
+import type { HttpExchange, HttpExchangeListener, HttpHandOver } from '../http-exchange.ts';
 import { Http2Request } from './http2-request.ts';
 import { Http2Response } from './http2-response.ts';
 

@@ -11,13 +11,12 @@
  * dropped) and `closed`.
  */
 
-import type { ReassemblyPool } from '../grpc/reassembly-pool.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
 import { HpackEncoder } from '../hpack/encoder.ts';
 import { RecurringBlocks } from '../hpack/recurring-blocks.ts';
 import type { Limits } from '../limits.ts';
-import type { PeerInfo } from '../node/peer.ts';
 import type { ConnectionEnd, Keepalive, RefusalReason } from '../options.ts';
+import type { PeerInfo } from '../peer.ts';
 import type { Counters } from '../stats.ts';
 import { capacityRefusal } from './admission.ts';
 import { CallLane } from './call-lane.ts';
@@ -31,6 +30,7 @@ import { FrameWriter } from './frame-writer.ts';
 import { KeepaliveState } from './keepalive.ts';
 import { LINGER_MS, Lifetime } from './lifetime.ts';
 import { BANDWIDTH_PROBE, ConnectionProbes, type ProbePacer } from './probe-pacer.ts';
+import type { ReassemblyPool } from './reassembly-pool.ts';
 import { Receiver, type ReceiverHost } from './receiver.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';

@@ -4,9 +4,10 @@
  * A frame within one chunk is passed on without a copy. At most one partial frame is buffered, and the buffer
  * grows with the bytes received, not with the declared length.
  */
-import type { ReassemblyPool } from '../grpc/reassembly-pool.ts';
+
 import { ConnectionError } from './errors.ts';
 import { CLIENT_PREFACE, ErrorCode, FRAME_HEADER_BYTES } from './frame.ts';
+import type { ReassemblyPool } from './reassembly-pool.ts';
 
 export interface FrameSink {
   /** Payload is `[start, end)` of `bytes`, valid during the call only. */

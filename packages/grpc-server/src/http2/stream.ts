@@ -7,8 +7,8 @@
  */
 
 import type { Limits } from '../limits.ts';
-import type { PeerInfo } from '../node/peer.ts';
 import type { RefusalReason } from '../options.ts';
+import type { PeerInfo } from '../peer.ts';
 import type { Counters } from '../stats.ts';
 import type { CallLane } from './call-lane.ts';
 import type { TokenBucket } from './flood-guard.ts';

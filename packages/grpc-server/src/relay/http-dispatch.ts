@@ -7,9 +7,9 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { type Handler, type HandlerTable, Status, type StreamCall, type StreamListener } from '../handler.ts';
-import type { HttpHandOver } from '../http/exchange.ts';
+import type { HttpHandOver } from '../http-exchange.ts';
 import type { InputBudget } from '../input-budget.ts';
-import { ReadPacer } from '../node/read-pacer.ts';
+import { ReadPacer } from '../read-pacer.ts';
 import {
   CREDIT_BYTES,
   type ExchangeJson,

@@ -1,8 +1,8 @@
 /** Tunnels HTTP/1.x connections and HTTP/2 exchanges through relayed streams, to `http-dispatch.ts`. */
 import type { Socket } from 'node:net';
 import { Status } from '../handler.ts';
-import type { HttpExchange, HttpExchangeListener, HttpHandOver } from '../http/exchange.ts';
-import { commonNameOf, isTls } from '../node/peer.ts';
+import type { HttpExchange, HttpExchangeListener, HttpHandOver } from '../http-exchange.ts';
+import { commonNameOf, isTls } from '../peer.ts';
 import type { Forwarder } from './forwarder.ts';
 import {
   type ExchangeJson,

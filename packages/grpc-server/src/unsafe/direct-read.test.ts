@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { SOCKET_KINDS, socketPair } from '../../test/support/socket-pair.ts';
 import { InputBudget } from '../input-budget.ts';
-import { ReadPacer } from '../node/read-pacer.ts';
+import { ReadPacer } from '../read-pacer.ts';
 import { readDirectly } from './direct-read.ts';
 
 const pacerOf = (socket: Socket, monotonicMs = () => 0) =>

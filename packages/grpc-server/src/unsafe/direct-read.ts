@@ -13,7 +13,7 @@
  * Test: `direct-read.test.ts` fails if the chunks come by events.
  */
 import type { Socket } from 'node:net';
-import type { ReadPacer } from '../node/read-pacer.ts';
+import type { ReadPacer } from '../read-pacer.ts';
 
 /** libuv reads up to 32 times in a row while the buffer comes back full, so a larger one lengthens stalls. */
 const READ_BYTES = 64 * 1024;

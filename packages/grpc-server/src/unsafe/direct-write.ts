@@ -10,7 +10,7 @@
  */
 import { writevSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { isTls } from '../node/peer.ts';
+import { isTls } from '../peer.ts';
 
 /** @returns -1 for TLS, and if it is not known, as on Windows. Valid until the socket is destroyed. */
 export function descriptorOf(socket: Socket): number {

@@ -6,7 +6,7 @@
  */
 
 import type { ByteRange } from '../bytes.ts';
-import type { Callback, Done, RowVisitor } from '../types.ts';
+import type { Callback, Done, RowVisitor } from '../callbacks.ts';
 
 /** A table is an ordered map. Keys have 1 to 1,978 bytes and compare as unsigned bytes. */
 export type TableName = string;

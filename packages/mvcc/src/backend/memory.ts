@@ -4,9 +4,9 @@
  */
 
 import { compareBytes, copyBytes } from '../bytes.ts';
+import type { Callback, RowVisitor } from '../callbacks.ts';
+import { getRow, lowerBound, putRow, type Row, removeRow } from '../collections/sorted-rows.ts';
 import { LOG } from '../format/tables.ts';
-import { getRow, lowerBound, putRow, type Row, removeRow } from '../sorted-rows.ts';
-import type { Callback, RowVisitor } from '../types.ts';
 import {
   type AdoptStep,
   type Backend,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { FlushContext } from '../flush/context.ts';
+import { RemovalSchedule } from '../flush/removal-schedule.ts';
 import { DEFAULT_LIMITS } from '../options.ts';
 import type { ReadView } from '../read/view.ts';
-import { RemovalSchedule } from './removal-schedule.ts';
 
 /** Runs one slice beside a writer. `finishPause` returns how long the pause after it has lasted. */
 function runSlice(sliceMs: number, written = 1, keys = 0) {

@@ -18,16 +18,14 @@
 import type { BackendTransaction } from '../backend/backend.ts';
 import { ReusableFrame } from '../backend/reusable-frame.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
-import { isIntact } from '../format/record-checksum.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
-import type { RemovalState } from '../format/state.ts';
 import { LOG } from '../format/tables.ts';
-import { damagedRecord } from '../read/checked-scan.ts';
+import { damagedRecord } from '../records/checked-scan.ts';
+import { isIntact } from '../rows/record-checksum.ts';
+import type { RemovalState } from '../rows/state.ts';
 import type { Repacker } from './repacker.ts';
 import { RevisionSorter } from './revision-sorter.ts';
 
-/** Records scanned per pass. The marks take about 13 MB, or twice that if every record is a tombstone. */
-export const PASS_RECORDS = 1 << 20;
 /** Reading a record copies it, while flushes wait. So it counts once more for each so many bytes. */
 const BYTES_PER_STEP = 32 << 10;
 

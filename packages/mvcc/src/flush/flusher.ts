@@ -10,18 +10,19 @@
  */
 
 import { type BackendReader, NOT_SHARED } from '../backend/backend.ts';
-import { RemovalSchedule } from '../compaction/removal-schedule.ts';
-import { type AppliedState, FORMAT, readApplied } from '../format/state.ts';
+import type { Callback, Done } from '../callbacks.ts';
 import type { StoreLimits, StoreOptions } from '../options.ts';
 import type { ReadView } from '../read/view.ts';
+import { type AppliedState, FORMAT, readApplied } from '../rows/state.ts';
 import type { SnapshotPin } from '../snapshot/open-snapshot.ts';
 import { WriteStall } from '../snapshot/write-stall.ts';
-import { type Callback, type Done, StoreBusyError, StoreClosedError, StoreReplacedError } from '../types.ts';
+import { StoreBusyError, StoreClosedError, StoreReplacedError } from '../types.ts';
 import type { WriterJob, WriterResult } from '../writer/jobs.ts';
 import type { WriterPort } from '../writer/port.ts';
 import { MOVE_FAILED } from '../writer/store-writer.ts';
 import { takeWhere } from './context.ts';
 import { HeadFlush } from './head-flush.ts';
+import { RemovalSchedule } from './removal-schedule.ts';
 
 export interface FlushOptions extends StoreOptions {
   readonly view: ReadView;

@@ -1,9 +1,9 @@
 /** Flushes the layer of heads as new runs of the index, and has the writer merge runs, a step at a time. */
 
 import { EMPTY } from '../bytes.ts';
-import { type Manifest, readManifest } from '../format/state.ts';
 import { hasMergeWork, planPurge } from '../lsm/merge-policy.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
+import { type Manifest, readManifest } from '../rows/state.ts';
 import { encodeHeads } from '../writer/batches.ts';
 import type { WriterJob } from '../writer/jobs.ts';
 import type { FlushContext } from './context.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { carry, open, put, settled } from '../../test/snapshot/stores.ts';
 import { memoryBackend } from '../backend/memory.ts';
-import type { Done } from '../types.ts';
+import type { Done } from '../callbacks.ts';
 
 /** A store with one entry, whose flush waits until `logged` is called. */
 function waiting() {

@@ -14,7 +14,6 @@
  *   leased      lease (8 bytes), key -> nothing
  */
 
-import { KeyTable } from './key-codec.ts';
 import { writeUint32 } from './revision.ts';
 
 export const TABLE_NAMES = ['runs', 'log', 'meta', 'state'] as const;
@@ -30,9 +29,4 @@ export function leasePrefix(lease: bigint): Uint8Array {
   writeUint32(prefix, 0, Number(BigInt.asUintN(32, lease >> 32n)));
   writeUint32(prefix, 4, Number(BigInt.asUintN(32, lease)));
   return prefix;
-}
-
-export function metaTable(table: string): KeyTable {
-  const prefix = Buffer.from(`${table}\0`, 'latin1');
-  return new KeyTable('meta', prefix);
 }

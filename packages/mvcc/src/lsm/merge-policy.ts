@@ -7,7 +7,7 @@
  * for either bring about a *purge*: a merge of all runs of the live keys, much like LevelDB's seek
  * compaction.
  */
-import { type Manifest, type RunInfo, TREE_NAMES, type TreeName } from '../format/state.ts';
+import { type Manifest, type RunInfo, TREE_NAMES, type TreeName } from '../rows/state.ts';
 
 const FANOUT = 8;
 

@@ -5,9 +5,10 @@
  *
  * Fences and filters stay in memory once they are needed, at about 1.5 bytes per key.
  */
-import { lastIndexWhere } from '../bisect.ts';
+
 import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
-import type { RunInfo } from '../format/state.ts';
+import { lastIndexWhere } from '../collections/bisect.ts';
+import type { RunInfo } from '../rows/state.ts';
 import { BlockCursor, BlockWriter, Bracket, Entry, findRestart, restartCount, restartKey } from './block.ts';
 import { mayContain } from './bloom-filter.ts';
 import { readChecksums, Slot, verified } from './checksums.ts';

@@ -1,7 +1,7 @@
 /** Appends one segment to a run (see `run.ts`). */
 import type { BackendTransaction } from '../backend/backend.ts';
-import type { RunInfo } from '../format/state.ts';
 import { RUNS } from '../format/tables.ts';
+import type { RunInfo } from '../rows/state.ts';
 import { BlockWriter, Entry } from './block.ts';
 import { buildFilter, filterHash } from './bloom-filter.ts';
 import { ChecksumWriter, Slot } from './checksums.ts';

@@ -1,5 +1,5 @@
 /** A log-structured merge tree: a list of runs, in which a newer entry hides older ones of the same key. */
-import type { RunInfo } from '../format/state.ts';
+import type { RunInfo } from '../rows/state.ts';
 import type { Entry } from './block.ts';
 import { filterHash } from './bloom-filter.ts';
 import type { RowReader } from './rows.ts';

@@ -2,9 +2,9 @@
 
 import type { BackendReader } from '../backend/backend.ts';
 import { copyBytes, EMPTY, fromLatin1, latin1 } from '../bytes.ts';
-import { metaTable } from '../format/tables.ts';
-import type { RowVisitor } from '../types.ts';
-import type { PackedMeta } from '../writer/jobs.ts';
+import type { RowVisitor } from '../callbacks.ts';
+import { metaTable } from '../rows/key-codec.ts';
+import type { PackedMeta } from './meta-log.ts';
 import { MetaLogs } from './meta-log.ts';
 
 /** Estimated memory overhead per change. */

@@ -7,7 +7,10 @@
  * object for each of their rows would live just long enough to reach V8's old generation.
  */
 import { EMPTY, latin1 } from '../bytes.ts';
-import { FrameReader, FrameWriter, type PackedMeta } from '../writer/jobs.ts';
+import { FrameReader, FrameWriter } from '../format/frames.ts';
+
+/** Changes of the meta tables, each table's in the format above. */
+export type PackedMeta = readonly (readonly [table: string, changes: Uint8Array])[];
 
 export class MetaLog {
   readonly #frames = new FrameWriter(256);

@@ -7,8 +7,9 @@
  * Each entry changes the number of live keys by a delta of -1, 0 or 1. Leaves store the sum of their deltas,
  * so the delta of a range takes time linear in the number of its leaves.
  */
-import { lastIndexWhere } from '../bisect.ts';
+
 import { EMPTY } from '../bytes.ts';
+import { lastIndexWhere } from '../collections/bisect.ts';
 import type { KeyArena } from './key-arena.ts';
 import { radixSort } from './radix-sort.ts';
 import { Separators } from './separators.ts';

@@ -26,9 +26,9 @@
 
 import { assert } from '../assert.ts';
 import { compareBytes } from '../bytes.ts';
-import type { Records } from '../read/records.ts';
-import { type Change, divideRange, MAX_ENTRY_BYTES, patchRange } from './encode-range.ts';
+import type { Records } from '../records/records.ts';
 import type { EncodedRange } from './encoded-range.ts';
+import { type Change, divideRange, MAX_ENTRY_BYTES, patchRange } from './entries.ts';
 import { type LruLinks, LruList } from './lru-list.ts';
 import { PagePool } from './page-pool.ts';
 import { SpanBounds } from './span-bounds.ts';

@@ -2,9 +2,9 @@
 
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
+import { heldBytesOf } from '../records/stored-record.ts';
 import type { KeyRecord, PageOptions } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
-import { heldBytesOf } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 /** A seek costs several steps, so a small subtree is walked. */

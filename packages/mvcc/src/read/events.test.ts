@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { put } from '../../test/snapshot/stores.ts';
-import { Records } from './records.ts';
+import { Records } from '../records/records.ts';
 
 test('a search of the index gives up at its cost, and on a slow disk', () => {
   const harness = new Harness({ ...TINY, flushBytes: 1 << 20, headLagRecords: 1_000 });

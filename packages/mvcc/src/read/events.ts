@@ -1,6 +1,7 @@
 /** Implements `Store.readEvents`. */
+
+import { StoredEvent } from '../records/stored-event.ts';
 import { CompactedError, type EventBatch, type StoreEvent, type UnfinishedRevision } from '../types.ts';
-import { StoredEvent } from './stored-event.ts';
 import type { ReadView } from './view.ts';
 
 export function readEvents(

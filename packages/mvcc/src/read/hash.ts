@@ -16,9 +16,9 @@ import { EMPTY } from '../bytes.ts';
 import { BufferedCrc } from '../format/crc.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import { writeUint64 } from '../format/revision.ts';
+import { LogCursor } from '../records/log-cursor.ts';
 import type { HashResult } from '../types.ts';
 import type { HistoryRead } from './history-pins.ts';
-import { LogCursor } from './log-cursor.ts';
 import { RevisionMap } from './revision-map.ts';
 import type { ReadView } from './view.ts';
 

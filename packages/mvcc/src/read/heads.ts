@@ -9,15 +9,15 @@ import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
 import { compareBytes, concat, copyBytes, EMPTY, isEmptyRange, latin1 } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
-import { prefixEnd } from '../format/key-codec.ts';
-import { type Manifest, readManifest } from '../format/state.ts';
 import { leasePrefix } from '../format/tables.ts';
 import type { Entry } from '../lsm/block.ts';
 import { mergeTrees } from '../lsm/merge.ts';
 import { LsmTree } from '../lsm/tree.ts';
 import { HeadLayer } from '../memtable/head-layer.ts';
+import { retain, retainCopy } from '../records/retain.ts';
+import { prefixEnd } from '../rows/key-codec.ts';
+import { type Manifest, readManifest } from '../rows/state.ts';
 import { LayerScratch, LayerSource } from './layer-source.ts';
-import { retain, retainCopy } from './retain.ts';
 
 /** A key with its newest record, as a scan gives it. */
 export interface HeadItem {

@@ -1,8 +1,8 @@
 /** Reads the latest records of one key, with their annotations. */
 import { copyBytes } from '../bytes.ts';
+import { heldBytesOf, lazyRecord, recordFromFrame } from '../records/stored-record.ts';
 import { FutureRevisionError, type HistoryOptions, type KeyHistory, type KeyVersion } from '../types.ts';
 import type { HistoryRead } from './history-pins.ts';
-import { heldBytesOf, lazyRecord, recordFromFrame } from './stored-record.ts';
 import { VersionCursor } from './version-cursor.ts';
 import type { ReadView } from './view.ts';
 

@@ -3,8 +3,9 @@
  */
 import { expect, test, vi } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
+import type { Callback } from '../callbacks.ts';
 import { type MvccStore, openStore } from '../store.ts';
-import type { Callback, RangePage, RangeResult } from '../types.ts';
+import type { RangePage, RangeResult } from '../types.ts';
 import { PageCounts } from './page-counts.ts';
 import { ReadView } from './view.ts';
 

@@ -3,8 +3,8 @@
 import type { RecordVisitor } from '../backend/backend.ts';
 import { type ByteRange, compareBytes } from '../bytes.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
+import { LogCursor } from '../records/log-cursor.ts';
 import type { Steps } from '../steps.ts';
-import { LogCursor } from './log-cursor.ts';
 import type { KnownCount, Remainder } from './page-counts.ts';
 import type { ReadView } from './view.ts';
 

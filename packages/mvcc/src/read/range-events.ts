@@ -6,9 +6,9 @@ import type { ByteRange } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import type { Entry } from '../lsm/block.ts';
+import { StoredEvent } from '../records/stored-event.ts';
 import { CompactedError, type EventBatch, type KeyRange, type StoreEvent } from '../types.ts';
 import { LOOKUPS_PER_CHECK, upperBound } from './range-scan.ts';
-import { StoredEvent } from './stored-event.ts';
 import type { ReadView } from './view.ts';
 
 /** Costs are in records of a scan of the log. A lookup is that of a head or of a record. */

@@ -7,11 +7,11 @@
 
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
+import { heldBytesOf, recordWithoutValue, type StoredRecord } from '../records/stored-record.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import type { PageCounts } from './page-counts.ts';
 import { RangeScan } from './range-scan.ts';
 import { RankedRead } from './ranked-read.ts';
-import { heldBytesOf, recordWithoutValue, type StoredRecord } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 /** @param pages null inside a transaction, whose state may still change or be rolled back */

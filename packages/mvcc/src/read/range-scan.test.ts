@@ -2,9 +2,9 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
 import type { BackendReader } from '../backend/backend.ts';
+import { Records } from '../records/records.ts';
 import type { MvccStore } from '../store.ts';
 import { CompactedError, type KeyRecord, ReadTooLargeError } from '../types.ts';
-import { Records } from './records.ts';
 
 const KEYS = 1_000;
 

@@ -4,10 +4,10 @@
  */
 import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
+import { heldBytesOf, type StoredRecord } from '../records/stored-record.ts';
 import type { Steps } from '../steps.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
-import { heldBytesOf, type StoredRecord } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 /** Candidates are sorted once there are this many, and twice the limit. */

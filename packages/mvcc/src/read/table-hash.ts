@@ -5,11 +5,11 @@
 
 import { EMPTY, equalBytes, successor } from '../bytes.ts';
 import { BufferedCrc } from '../format/crc.ts';
-import { openMetaRow } from '../format/meta-row.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
 import { META } from '../format/tables.ts';
-import { BYTES_PER_CLOCK_CHECK, LogCursor, ROW_COST_BYTES } from './log-cursor.ts';
-import { Records } from './records.ts';
+import { BYTES_PER_CLOCK_CHECK, LogCursor, ROW_COST_BYTES } from '../records/log-cursor.ts';
+import { Records } from '../records/records.ts';
+import { openMetaRow } from '../rows/meta-row.ts';
 import type { SlicedWork } from './sliced.ts';
 import type { ReadView } from './view.ts';
 

@@ -2,7 +2,7 @@
 import type { RecordFrame } from '../backend/backend.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
-import type { Records } from './records.ts';
+import type { Records } from '../records/records.ts';
 
 export class VersionCursor {
   /** The header of the record that `next` has returned. */

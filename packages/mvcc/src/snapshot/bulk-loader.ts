@@ -7,19 +7,19 @@
  */
 
 import type { StagingDatabase } from '../backend/backend.ts';
+import type { Done } from '../callbacks.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts } from '../format/key-value.ts';
 import { RecordFields } from '../format/log-record.ts';
 import { MAX_REVISION } from '../format/revision.ts';
-import { FORMAT, INITIAL_REMOVAL, writeApplied, writeRemoval, writeSequence } from '../format/state.ts';
-import { linkRecord } from '../memtable/link-record.ts';
 import { MetaLogs } from '../memtable/meta-log.ts';
 import type { Heads } from '../read/heads.ts';
-import { Records } from '../read/records.ts';
-import type { Done } from '../types.ts';
+import { linkRecord } from '../records/link-record.ts';
+import { Records } from '../records/records.ts';
+import { FORMAT, INITIAL_REMOVAL, writeApplied, writeRemoval, writeSequence } from '../rows/state.ts';
+import type { SnapshotInfo, SnapshotRecord } from '../snapshot-types.ts';
 import { appendRecords, applyMeta } from '../writer/batches.ts';
 import { IndexLoader, type LoadOptions } from '../writer/index-loader.ts';
-import type { SnapshotInfo, SnapshotRecord } from './types.ts';
 import { readUntrustedKeyValue } from './untrusted-record.ts';
 
 /** Record bytes per transaction, and the size of the record cache. */

@@ -8,7 +8,7 @@
  */
 import { crcOver } from '../format/crc.ts';
 import { readMain, readUint32, writeUint32, writeUint64 } from '../format/revision.ts';
-import type { SnapshotInfo } from './types.ts';
+import type { SnapshotInfo } from '../snapshot-types.ts';
 
 export const CHUNK_HEADER_BYTES = 17;
 const MAGIC = [0x51, 0x53, 0x49, 0x01] as const;

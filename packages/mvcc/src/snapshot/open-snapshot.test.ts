@@ -2,8 +2,9 @@ import { expect, test, vi } from 'vitest';
 import { Harness } from '../../test/model/harness.ts';
 import { asked, carry, compact, open, put, settled, sourceOf } from '../../test/snapshot/stores.ts';
 import { memoryBackend } from '../backend/memory.ts';
-import { type Callback, ReadCancelledError } from '../types.ts';
-import type { StoreSnapshot } from './types.ts';
+import type { Callback } from '../callbacks.ts';
+import type { StoreSnapshot } from '../snapshot-types.ts';
+import { ReadCancelledError } from '../types.ts';
 
 test('compacted records that are not removed yet are passed in slices, and do not end a snapshot', async () => {
   const store = open({ backend: memoryBackend() }, { limits: { sliceMs: 0 } });

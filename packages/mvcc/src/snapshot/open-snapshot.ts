@@ -8,16 +8,17 @@
 
 import { corruption } from '../backend/backend.ts';
 import { copyBytes, EMPTY, equalBytes, fromLatin1, latin1 } from '../bytes.ts';
-import { openMetaRow } from '../format/meta-row.ts';
-import { META, metaTable } from '../format/tables.ts';
-import { LogCursor } from '../read/log-cursor.ts';
-import { retain, retainCopy } from '../read/retain.ts';
+import { FrameReader, FrameWriter } from '../format/frames.ts';
+import { META } from '../format/tables.ts';
 import { RevisionMap } from '../read/revision-map.ts';
 import type { SlicedWork } from '../read/sliced.ts';
 import type { ReadView } from '../read/view.ts';
-import { FrameReader, FrameWriter } from '../writer/jobs.ts';
+import { LogCursor } from '../records/log-cursor.ts';
+import { retain, retainCopy } from '../records/retain.ts';
+import { metaTable } from '../rows/key-codec.ts';
+import { openMetaRow } from '../rows/meta-row.ts';
+import type { MetaRow, SnapshotInfo, SnapshotRecord, StoreSnapshot } from '../snapshot-types.ts';
 import { CHUNK_HEADER_BYTES } from './chunks.ts';
-import type { MetaRow, SnapshotInfo, SnapshotRecord, StoreSnapshot } from './types.ts';
 
 /** The rest of a slice is for the caller, who hashes and sends what was read. */
 const READ_SHARE = 0.7;

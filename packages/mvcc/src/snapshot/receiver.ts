@@ -1,9 +1,10 @@
 /** Verifies snapshot chunks one by one and bulk loads their contents. */
 
 import { latin1 } from '../bytes.ts';
+import type { Callback } from '../callbacks.ts';
 import { crcOver } from '../format/crc.ts';
 import { readMain, readSub, readUint32 } from '../format/revision.ts';
-import type { Callback } from '../types.ts';
+import type { SnapshotInfo } from '../snapshot-types.ts';
 import type { BulkLoader } from './bulk-loader.ts';
 import {
   CHUNK_BEGIN,
@@ -17,7 +18,6 @@ import {
   readInfo,
 } from './chunks.ts';
 import { IS_ANNOTATED, IS_TOMBSTONE, RECORD_FRAME_BYTES } from './source.ts';
-import type { SnapshotInfo } from './types.ts';
 
 export class ChunkReceiver {
   readonly #loader: BulkLoader;

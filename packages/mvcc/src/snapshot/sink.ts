@@ -7,13 +7,13 @@ import type { Worker } from 'node:worker_threads';
 import { type Backend, BackendError } from '../backend/backend.ts';
 import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from '../backend/exit-lock.ts';
 import { removeStaging } from '../backend/lmdb/backend.ts';
+import type { Callback, Done } from '../callbacks.ts';
+import type { SnapshotInfo, SnapshotSink } from '../snapshot-types.ts';
 import { startWorker } from '../start-worker.ts';
-import type { Callback, Done } from '../types.ts';
 import type { LoadOptions } from '../writer/index-loader.ts';
 import { BulkLoader, InvalidRecordError } from './bulk-loader.ts';
 import { CorruptSnapshotError } from './chunks.ts';
 import { ChunkReceiver } from './receiver.ts';
-import type { SnapshotInfo, SnapshotSink } from './types.ts';
 
 /** The connection to a `ChunkReceiver`. It handles one request at a time. */
 export interface ReceiverPort {

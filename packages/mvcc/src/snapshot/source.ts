@@ -2,9 +2,10 @@
 
 import type { WorkQueue } from '@quorate/runtime';
 import { EMPTY, grown } from '../bytes.ts';
+import type { Callback } from '../callbacks.ts';
 import { crcOver } from '../format/crc.ts';
 import { writeRevisionKey, writeUint32 } from '../format/revision.ts';
-import type { Callback } from '../types.ts';
+import type { SnapshotRecord, SnapshotSource } from '../snapshot-types.ts';
 import {
   CHUNK_BEGIN,
   CHUNK_END,
@@ -16,7 +17,6 @@ import {
   writeInfo,
 } from './chunks.ts';
 import { BLOCK_BYTES, type OpenSnapshot } from './open-snapshot.ts';
-import type { SnapshotRecord, SnapshotSource } from './types.ts';
 
 /** Per-record overhead in a chunk: flags, revision and length. */
 export const RECORD_FRAME_BYTES = 17;

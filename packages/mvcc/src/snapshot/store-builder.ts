@@ -4,11 +4,11 @@ import type { Backend } from '../backend/backend.ts';
 import { BackendError } from '../backend/backend.ts';
 import { lmdbBackend } from '../backend/lmdb/backend.ts';
 import { hasStore } from '../backend/lmdb/folder.ts';
+import type { Done } from '../callbacks.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreOptions } from '../options.ts';
-import type { Done } from '../types.ts';
+import type { SnapshotInfo, SnapshotRecord, StoreBuilder } from '../snapshot-types.ts';
 import type { LoadOptions } from '../writer/index-loader.ts';
 import { BulkLoader } from './bulk-loader.ts';
-import type { SnapshotInfo, SnapshotRecord, StoreBuilder } from './types.ts';
 
 export interface BuildOptions {
   /** A folder that holds no store yet (made when missing), or a backend such as `memoryBackend()`. */

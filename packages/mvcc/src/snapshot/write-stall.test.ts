@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Harness } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
-import type { StoreSnapshot } from './types.ts';
+import type { StoreSnapshot } from '../snapshot-types.ts';
 import { WriteStall } from './write-stall.ts';
 
 const MIB = 1 << 20;

@@ -8,7 +8,7 @@
  *     root ── 0..2 ── 5..9   <- watch 1
  *              └───── 7..8   <- watches 2 and 3: one group, encoded once
  */
-import { heldBytesOf } from '../read/stored-record.ts';
+import { heldBytesOf } from '../records/stored-record.ts';
 import { CompactedError, type KeyRecord, type StoreEvent } from '../types.ts';
 import type { WatchSource } from './types.ts';
 

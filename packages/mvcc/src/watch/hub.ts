@@ -14,7 +14,7 @@
 import { slicesFor, WorkQueue } from '@quorate/runtime';
 import { assert } from '../assert.ts';
 import { BackendError } from '../backend/backend.ts';
-import { LinkedList } from '../linked-list.ts';
+import { LinkedList } from '../collections/linked-list.ts';
 import { type EventBatch, StoreClosedError } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
 import { LiveSet } from './live.ts';

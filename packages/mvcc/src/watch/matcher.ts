@@ -5,7 +5,7 @@
 
 import { assert } from '../assert.ts';
 import { fromLatin1 } from '../bytes.ts';
-import { KeyMap } from '../key-map.ts';
+import { KeyMap } from '../collections/key-map.ts';
 import type { KeyRange } from '../types.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
 import type { Watch } from './watch.ts';

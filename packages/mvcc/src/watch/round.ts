@@ -5,7 +5,7 @@
  * delivery can yield and resume. If a watch ends or is parked in between, its matches are dropped.
  */
 import { latin1 } from '../bytes.ts';
-import { heldBytesOf } from '../read/stored-record.ts';
+import { heldBytesOf } from '../records/stored-record.ts';
 import type { EventBatch, StoreEvent } from '../types.ts';
 import { Cohort } from './cohort.ts';
 import { EventGroup, PreviousRecords } from './event-group.ts';

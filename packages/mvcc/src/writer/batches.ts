@@ -4,14 +4,14 @@ import type { BackendTransaction } from '../backend/backend.ts';
 import { ReusableFrame } from '../backend/reusable-frame.ts';
 import { copyInto } from '../bytes.ts';
 import { MAX_HEAD_ENTRY_BYTES, writeHeadEntry } from '../format/head-entry.ts';
-import { BucketTransaction } from '../format/key-codec.ts';
-import { sealRecord } from '../format/record-checksum.ts';
 import { REVISION_KEY_BYTES, readMain, readSub, readUint32 } from '../format/revision.ts';
-import { LOG, metaTable } from '../format/tables.ts';
+import { LOG } from '../format/tables.ts';
 import { BlockWriter, Entry } from '../lsm/block.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
+import type { PackedMeta } from '../memtable/meta-log.ts';
 import { readMetaLog } from '../memtable/meta-log.ts';
-import type { PackedMeta } from './jobs.ts';
+import { BucketTransaction, metaTable } from '../rows/key-codec.ts';
+import { sealRecord } from '../rows/record-checksum.ts';
 
 /** A batch of heads is only read from its start, so it hardly needs restarts. */
 const RESTART_INTERVAL = 1 << 20;

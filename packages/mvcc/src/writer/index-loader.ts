@@ -1,11 +1,11 @@
 /** Builds the index of a database that nobody else uses yet, flushing and merging on the calling thread. */
 import type { BackendReader, BackendTransaction, BackendWriter } from '../backend/backend.ts';
 import { EMPTY } from '../bytes.ts';
-import type { Manifest } from '../format/state.ts';
 import { addToFilter, emptyFilter, filterHash, mayContain } from '../lsm/bloom-filter.ts';
 import { hasMergeWork } from '../lsm/merge-policy.ts';
 import { DEFAULT_LIMITS } from '../options.ts';
 import { Heads } from '../read/heads.ts';
+import type { Manifest } from '../rows/state.ts';
 import { encodeHeads } from './batches.ts';
 import { IndexWriter } from './index-writer.ts';
 

@@ -4,6 +4,14 @@
  */
 import type { BackendTransaction } from '../backend/backend.ts';
 import { readHeadEntry } from '../format/head-entry.ts';
+import { leasePrefix } from '../format/tables.ts';
+import { BlockCursor, Entry } from '../lsm/block.ts';
+import { mergeTrees } from '../lsm/merge.ts';
+import { type MergePlan, planMerge, planPurge } from '../lsm/merge-policy.ts';
+import { removeRows } from '../lsm/rows.ts';
+import { emptyRun, SegmentWriter } from '../lsm/segment-writer.ts';
+import { LsmTree } from '../lsm/tree.ts';
+import { retainCopy } from '../records/retain.ts';
 import {
   type Manifest,
   type Merge,
@@ -12,15 +20,7 @@ import {
   TREE_NAMES,
   type TreeName,
   writeManifest,
-} from '../format/state.ts';
-import { leasePrefix } from '../format/tables.ts';
-import { BlockCursor, Entry } from '../lsm/block.ts';
-import { mergeTrees } from '../lsm/merge.ts';
-import { type MergePlan, planMerge, planPurge } from '../lsm/merge-policy.ts';
-import { removeRows } from '../lsm/rows.ts';
-import { emptyRun, SegmentWriter } from '../lsm/segment-writer.ts';
-import { LsmTree } from '../lsm/tree.ts';
-import { retainCopy } from '../read/retain.ts';
+} from '../rows/state.ts';
 import type { MergeStep } from './jobs.ts';
 
 /** Bounds the dirty pages of a merge step when keys are long. */

@@ -1,8 +1,7 @@
 /** The messages between the main thread and the writer. Jobs run in order. */
 
-import { freeBuffer, regrown } from '../bytes.ts';
-import { readUint32, writeUint32 } from '../format/revision.ts';
-import type { AppliedState, Manifest } from '../format/state.ts';
+import type { PackedMeta } from '../memtable/meta-log.ts';
+import type { AppliedState, Manifest } from '../rows/state.ts';
 
 /** One step of merging runs of the index. */
 export interface MergeStep {
@@ -38,9 +37,6 @@ export type WriterJob =
   | { kind: 'resume' }
   | { kind: 'close' };
 
-/** Changes of the meta tables, in the format of `../memtable/meta-log.ts`. */
-export type PackedMeta = readonly (readonly [table: string, changes: Uint8Array])[];
-
 export type WriterResult =
   | { kind: 'done' }
   /** The index after a `heads` or `merge` job. */
@@ -48,69 +44,3 @@ export type WriterResult =
   | { kind: 'removed'; finished: boolean; records: number }
   /** The writer has switched to a new generation of the file. */
   | { kind: 'moved' };
-
-/** Writes length-prefixed byte strings: `{ 4-byte length, bytes }*`. */
-export class FrameWriter {
-  #bytes: Uint8Array<ArrayBuffer>;
-  #used = 0;
-
-  constructor(capacity: number) {
-    this.#bytes = new Uint8Array(capacity);
-  }
-
-  get used(): number {
-    return this.#used;
-  }
-
-  byte(value: number): void {
-    this.#ensure(1);
-    this.#bytes[this.#used++] = value;
-  }
-
-  frame(source: Uint8Array, start: number, end: number): void {
-    this.#ensure(4 + end - start);
-    writeUint32(this.#bytes, this.#used, end - start);
-    this.#used += 4;
-    this.#bytes.set(start === 0 && end === source.length ? source : source.subarray(start, end), this.#used);
-    this.#used += end - start;
-  }
-
-  /** A view, which is valid until the next write. */
-  finish(): Uint8Array<ArrayBuffer> {
-    return this.#bytes.subarray(0, this.#used);
-  }
-
-  /** The writer must not be used afterwards. */
-  free(): void {
-    freeBuffer(this.#bytes.buffer);
-  }
-
-  #ensure(size: number): void {
-    if (this.#bytes.length - this.#used >= size) return;
-    this.#bytes = regrown(this.#bytes, Math.max(this.#bytes.length * 2, this.#used + size));
-  }
-}
-
-export class FrameReader {
-  readonly #bytes: Uint8Array;
-  #at = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  get ended(): boolean {
-    return this.#at >= this.#bytes.length;
-  }
-
-  byte(): number {
-    return this.#bytes[this.#at++]!;
-  }
-
-  frame(): Uint8Array {
-    const length = readUint32(this.#bytes, this.#at);
-    const start = this.#at + 4;
-    this.#at = start + length;
-    return this.#bytes.subarray(start, this.#at);
-  }
-}

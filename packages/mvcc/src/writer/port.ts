@@ -5,9 +5,9 @@ import { BackendError } from '../backend/backend.ts';
 import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from '../backend/exit-lock.ts';
 import type { LmdbOptions } from '../backend/lmdb/backend.ts';
 import { freeBuffer } from '../bytes.ts';
+import type { Callback } from '../callbacks.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
 import { startWorker } from '../start-worker.ts';
-import type { Callback } from '../types.ts';
 import type { WriterJob, WriterResult } from './jobs.ts';
 import { StoreWriter, type StoreWriterOptions } from './store-writer.ts';
 

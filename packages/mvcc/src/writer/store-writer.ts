@@ -5,6 +5,7 @@
 
 import { assert } from '../assert.ts';
 import { type Backend, type BackendCopy, BackendError, type BackendWriter } from '../backend/backend.ts';
+import type { Callback } from '../callbacks.ts';
 import { RemovalPass } from '../compaction/removal.ts';
 import { Repacker } from '../compaction/repacker.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
@@ -15,8 +16,7 @@ import {
   writeApplied,
   writeRemoval,
   writeSequence,
-} from '../format/state.ts';
-import type { Callback } from '../types.ts';
+} from '../rows/state.ts';
 import { appendRecords, applyMeta } from './batches.ts';
 import { IndexWriter } from './index-writer.ts';
 import type { WriterJob, WriterResult } from './jobs.ts';

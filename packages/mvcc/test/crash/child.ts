@@ -10,7 +10,7 @@ import { performance } from 'node:perf_hooks';
 import { sayLine as say } from '@quorate/testing/say';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import type { StoreOptions } from '../../src/options.ts';
-import type { SnapshotSource } from '../../src/snapshot/types.ts';
+import type { SnapshotSource } from '../../src/snapshot-types.ts';
 import { type MvccStore, openStore } from '../../src/store.ts';
 
 const [directory, failpoint, nth, entries, moves] = process.argv.slice(2);

@@ -7,9 +7,9 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { storeFiles } from '../../src/backend/lmdb/folder.ts';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import { keyValueBytes, writeKeyValue } from '../../src/format/key-value.ts';
-import { readManifest } from '../../src/format/state.ts';
+import { readManifest } from '../../src/rows/state.ts';
 import { buildStore } from '../../src/snapshot/store-builder.ts';
-import type { SnapshotRecord, StoreBuilder, StoreSnapshot } from '../../src/snapshot/types.ts';
+import type { SnapshotRecord, StoreBuilder, StoreSnapshot } from '../../src/snapshot-types.ts';
 import { asked, compact, dump, open, put, remove, settled } from './stores.ts';
 
 const seed = Number(process.env.QUORATE_SEED ?? 20261121);

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { storeFiles } from '../../src/backend/lmdb/folder.ts';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import type { StoreOptions } from '../../src/options.ts';
-import type { SnapshotSource, StoreSnapshot } from '../../src/snapshot/types.ts';
+import type { SnapshotSource, StoreSnapshot } from '../../src/snapshot-types.ts';
 import type { MvccStore } from '../../src/store.ts';
 import { type RangeResult, StoreBusyError } from '../../src/types.ts';
 import {

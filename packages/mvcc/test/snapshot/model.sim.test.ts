@@ -9,7 +9,7 @@ import { expect, test } from 'vitest';
 import { readMain, readSub, readUint32 } from '../../src/format/revision.ts';
 import { CHUNK_RECORDS, openChunk } from '../../src/snapshot/chunks.ts';
 import { RECORD_FRAME_BYTES } from '../../src/snapshot/source.ts';
-import type { SnapshotSource } from '../../src/snapshot/types.ts';
+import type { SnapshotSource } from '../../src/snapshot-types.ts';
 import type { MvccStore } from '../../src/store.ts';
 import { arbitraryCommands } from '../model/commands.ts';
 import { describeModel, describeRecord, Harness, TINY } from '../model/harness.ts';

@@ -1,7 +1,7 @@
 /** Stores for tests of snapshots: opened, filled, dumped, and carried from one to another. */
 import { performance } from 'node:perf_hooks';
 import type { StoreLimits, StoreOptions } from '../../src/options.ts';
-import type { SnapshotInfo, SnapshotSink, SnapshotSource } from '../../src/snapshot/types.ts';
+import type { SnapshotInfo, SnapshotSink, SnapshotSource } from '../../src/snapshot-types.ts';
 import { type MvccStore, openStore } from '../../src/store.ts';
 import { describeRecord } from '../model/harness.ts';
 import { textOf } from '../model/model-store.ts';

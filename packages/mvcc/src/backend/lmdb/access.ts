@@ -2,8 +2,8 @@
 
 import type { Database, Transaction } from 'lmdb';
 import { type ByteRange, copyInto, isEmptyRange } from '../../bytes.ts';
+import type { RowVisitor } from '../../callbacks.ts';
 import { LOG } from '../../format/tables.ts';
-import type { RowVisitor } from '../../types.ts';
 import type { ScanRange } from '../backend.ts';
 
 export type Table = Database<Uint8Array, Uint8Array>;

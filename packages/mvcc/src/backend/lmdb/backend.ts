@@ -10,7 +10,7 @@
 
 import { renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Callback } from '../../types.ts';
+import type { Callback } from '../../callbacks.ts';
 import {
   type AdoptStep,
   type Backend,

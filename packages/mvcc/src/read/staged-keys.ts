@@ -1,8 +1,8 @@
 /** Numbered `KeyValue` messages without values, which wait for their place in a page. */
 import { EMPTY } from '../bytes.ts';
 import { keyValueBytes, writeKeyValue } from '../format/key-value.ts';
+import type { PageBuilder } from '../range-cache/page-builder.ts';
 import type { KeyRecord } from '../types.ts';
-import type { PageBuilder } from './page-builder.ts';
 
 const FIRST_CHUNK_BYTES = 1 << 10;
 const CHUNK_BYTES = 64 << 10;

@@ -1,5 +1,5 @@
 /** An ordered map as a sorted array, for buckets of long keys and for the in-memory backend. */
-import { compareBytes, copyBytes, equalBytes } from './bytes.ts';
+import { compareBytes, copyBytes, equalBytes } from '../bytes.ts';
 
 export interface Row {
   readonly key: Uint8Array;

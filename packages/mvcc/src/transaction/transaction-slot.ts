@@ -10,13 +10,14 @@
  * No other transaction begins in between, so the result is that of one uninterrupted run. Members may
  * differ in which way they take.
  */
-import { assert } from './assert.ts';
-import { UndoLog } from './memtable/undo-log.ts';
-import type { StoreLimits } from './options.ts';
+import { assert } from '../assert.ts';
+import type { Done } from '../callbacks.ts';
+import { UndoLog } from '../memtable/undo-log.ts';
+import type { StoreLimits } from '../options.ts';
+import type { ReadView } from '../read/view.ts';
+import type { Steps } from '../steps.ts';
+import { StoreBusyError, TransactionSuspendedError } from '../types.ts';
 import { PrivateMemtables } from './private-memtables.ts';
-import type { ReadView } from './read/view.ts';
-import type { Steps } from './steps.ts';
-import { type Done, StoreBusyError, TransactionSuspendedError } from './types.ts';
 import { StoreTransaction, type TransactionHost } from './write-transaction.ts';
 
 /** How many slices `StoreLimits.maxTransactionMs` has room for. */

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { memoryBackend } from './backend/memory.ts';
-import { openStore } from './store.ts';
+import { memoryBackend } from '../backend/memory.ts';
+import { openStore } from '../store.ts';
 
 const ALL = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
 const KEYS = Array.from({ length: 1_000 }, (_, number) => Buffer.from(`k${number}`));

@@ -1,7 +1,7 @@
 /** A row of `meta` begins with a checksum of its key and of the rest of its value (STORE-FORMAT.md). */
 import { type BackendReader, corruption } from '../backend/backend.ts';
-import { readUint32, writeUint32 } from './revision.ts';
-import { xxh32Of } from './xxh32.ts';
+import { readUint32, writeUint32 } from '../format/revision.ts';
+import { xxh32Of } from '../format/xxh32.ts';
 
 const CHECKSUM_BYTES = 4;
 

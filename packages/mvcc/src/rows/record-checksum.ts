@@ -7,8 +7,7 @@
  */
 import { crc32 } from '@node-rs/crc32';
 import type { StoredFrame } from '../backend/backend.ts';
-import { prefetchBytes } from '../prefetch.ts';
-import { KeyValueParts, readKeyValue } from './key-value.ts';
+import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import {
   CHECKSUM_BYTES,
   FIXED_BYTES,
@@ -16,8 +15,9 @@ import {
   isWellFormed,
   RecordHeader,
   readRecordHeader,
-} from './log-record.ts';
-import { xxh32 } from './xxh32.ts';
+} from '../format/log-record.ts';
+import { xxh32 } from '../format/xxh32.ts';
+import { prefetchBytes } from '../prefetch.ts';
 
 const header = new RecordHeader();
 const parts = new KeyValueParts();

@@ -1,12 +1,12 @@
 /** What the model test, which compares the results, does not see. */
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { Harness, TINY } from '../test/model/harness.ts';
-import { carry, open, put } from '../test/snapshot/stores.ts';
-import { memoryBackend } from './backend/memory.ts';
-import { HeadLayer } from './memtable/head-layer.ts';
-import type { Steps } from './steps.ts';
-import type { MvccStore } from './store.ts';
-import { TransactionSuspendedError, type WriteTransaction } from './types.ts';
+import { Harness, TINY } from '../../test/model/harness.ts';
+import { carry, open, put } from '../../test/snapshot/stores.ts';
+import { memoryBackend } from '../backend/memory.ts';
+import { HeadLayer } from '../memtable/head-layer.ts';
+import type { Steps } from '../steps.ts';
+import type { MvccStore } from '../store.ts';
+import { TransactionSuspendedError, type WriteTransaction } from '../types.ts';
 
 const STEP_KEYS = 5;
 const KEYS = Array.from({ length: 1_000 }, (_, number) => `k${1_000 + number}`);

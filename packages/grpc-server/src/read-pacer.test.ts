@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { InputBudget } from '../input-budget.ts';
+import { InputBudget } from './input-budget.ts';
 import { ReadPacer } from './read-pacer.ts';
 
 const LARGE = Buffer.alloc(64 * 1024);

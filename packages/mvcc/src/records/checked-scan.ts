@@ -12,9 +12,9 @@ import {
 import { ReusableFrame } from '../backend/reusable-frame.ts';
 import { compareBytes, EMPTY } from '../bytes.ts';
 import { isWellFormed } from '../format/log-record.ts';
-import { isIntact } from '../format/record-checksum.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
+import { isIntact } from '../rows/record-checksum.ts';
 
 /**
  * Visits the records from `(fromMain, fromSub)` on and before `endMain`.

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
-import { Records } from '../read/records.ts';
 import { openStore } from '../store.ts';
+import { Records } from './records.ts';
 
 const KEY = Buffer.from('key');
 const VERSIONS = 4_000;

@@ -9,14 +9,14 @@
 import { compareBytes, EMPTY, equalBytes } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
-import { RangeScan } from '../read/range-scan.ts';
-import { retainCopy } from '../read/retain.ts';
-import type { ReadView } from '../read/view.ts';
+import type { EncodedRange } from '../range-cache/encoded-range.ts';
+import { PageBuilder } from '../range-cache/page-builder.ts';
+import { type Span, WIDE_FACTOR } from '../range-cache/range-cache.ts';
+import { retainCopy } from '../records/retain.ts';
 import type { PageOptions, RangePage } from '../types.ts';
 import { encodeRange } from './encode-range.ts';
-import type { EncodedRange } from './encoded-range.ts';
-import { PageBuilder } from './page-builder.ts';
-import { type Span, WIDE_FACTOR } from './range-cache.ts';
+import { RangeScan } from './range-scan.ts';
+import type { ReadView } from './view.ts';
 
 /** Each takes a fraction of a microsecond, which is not worth a look at the clock. */
 const CACHED_SPANS_PER_BATCH = 32;

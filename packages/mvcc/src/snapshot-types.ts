@@ -8,7 +8,7 @@
  *   SnapshotSource  encodes a snapshot as checksummed chunks, on the sending member
  *   SnapshotSink    builds a store from those chunks, on the receiving member
  */
-import type { Callback, Done } from '../types.ts';
+import type { Callback, Done } from './callbacks.ts';
 
 /** One record of the log: a put or a tombstone. */
 export interface SnapshotRecord {

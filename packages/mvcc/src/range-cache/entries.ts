@@ -1,18 +1,14 @@
-/** Builds range cache entries: from the store, or from an older entry and the changes since. */
+/** Builds range cache entries from a page, or from an older entry and the changes since. */
 import { compareBytes, equalBytes } from '../bytes.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
-import { LIVE_ONLY } from '../read/heads.ts';
-import type { Records } from '../read/records.ts';
-import { recordFromFrame, type StoredRecord } from '../read/stored-record.ts';
-import type { ReadView } from '../read/view.ts';
+import type { Records } from '../records/records.ts';
+import { recordFromFrame, type StoredRecord } from '../records/stored-record.ts';
 import { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
 import type { PagePool } from './page-pool.ts';
 
 /** An entry ends with the record that exceeds this size. */
 export const MAX_ENTRY_BYTES = 256 << 10;
-/** Bounds the work, since a span may hold any number of deleted keys. */
-const MAX_VISITED = 2_048;
 /** An entry that patches have made this many times too large is built anew, which splits its span. */
 const MAX_GROWTH = 2;
 
@@ -20,32 +16,6 @@ const MAX_GROWTH = 2;
 export interface Change {
   readonly main: number;
   readonly sub: number;
-}
-
-/**
- * Encodes current records of `[from, to)`, until `isEnough` holds for their number. `end` is where it
- * stopped, if before `to`. They are the same at every readable revision from `since` on.
- * @param isForPast whether to find the lowest `since`, for which deleted keys have to be visited too
- */
-export function encodeRange(
-  view: ReadView,
-  from: Uint8Array,
-  to: Uint8Array | null,
-  isEnough: (keys: number) => boolean,
-  isForPast = false,
-): { encoded: EncodedRange; end: Uint8Array | null; since: number } {
-  const page = new PageBuilder(view.rangeCache.pool);
-  const take = page.record.bind(page);
-  let count = 0;
-  let since = isForPast ? 0 : view.revision;
-  let visited = 0;
-  const end = view.heads.walk(from, to, isForPast ? 0 : LIVE_ONLY, (head) => {
-    if (isEnough(count) || page.bytes >= MAX_ENTRY_BYTES || ++visited > MAX_VISITED) return false;
-    since = Math.max(since, head.main);
-    if (view.peekVersion(head, view.revision, take)) count++;
-    return true;
-  });
-  return { encoded: toEntry(page), end, since };
 }
 
 /**
@@ -99,7 +69,7 @@ export function divideRange(range: EncodedRange, maxKeys: number): EncodedRange[
   );
 }
 
-function toEntry(page: PageBuilder): EncodedRange {
+export function toEntry(page: PageBuilder): EncodedRange {
   const entry = copyOf(page.finish());
   page.release?.();
   return entry;

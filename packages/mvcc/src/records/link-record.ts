@@ -2,7 +2,7 @@
 import type { HeadEntry } from '../format/head-entry.ts';
 import { ANCHOR_SPACING, jumpDepth } from '../format/jump-pointers.ts';
 import { type RecordFields, RecordHeader, readRecordHeader } from '../format/log-record.ts';
-import type { Records } from '../read/records.ts';
+import type { Records } from './records.ts';
 
 const header = new RecordHeader();
 

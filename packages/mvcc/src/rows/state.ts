@@ -10,8 +10,8 @@
  * and so tell that the format is too new for them.
  */
 import { type BackendReader, type BackendTransaction, corruption } from '../backend/backend.ts';
-import { STATE } from './tables.ts';
-import { xxh32Of } from './xxh32.ts';
+import { STATE } from '../format/tables.ts';
+import { xxh32Of } from '../format/xxh32.ts';
 
 export const FORMAT = 3;
 

@@ -3,22 +3,21 @@
  * isolation, because nothing else runs until it ends. For long ones, see `transaction-slot.ts`.
  */
 
-import { assert } from './assert.ts';
-import { copyBytes, EMPTY, isEmptyRange } from './bytes.ts';
-import type { HeadEntry } from './format/head-entry.ts';
-import { RecordFields } from './format/log-record.ts';
-import { linkRecord } from './memtable/link-record.ts';
-import type { UndoLog } from './memtable/undo-log.ts';
-import type { StoreLimits, WriteCounts } from './options.ts';
-import type { PrivateMemtables } from './private-memtables.ts';
-import { type HeadScan, LIVE_ONLY } from './read/heads.ts';
-import { beginRange, readAtOnce } from './read/range-read.ts';
-import { upperBound } from './read/range-scan.ts';
-import { StoredEvent } from './read/stored-event.ts';
-import { recordFromHead, valueLengthOf } from './read/stored-record.ts';
-import type { ReadView } from './read/view.ts';
-import { GAPS_TABLE, gapRow } from './revision-gaps.ts';
-import { runToEnd, type Steps } from './steps.ts';
+import { assert } from '../assert.ts';
+import { copyBytes, EMPTY, isEmptyRange } from '../bytes.ts';
+import type { HeadEntry } from '../format/head-entry.ts';
+import { RecordFields } from '../format/log-record.ts';
+import type { UndoLog } from '../memtable/undo-log.ts';
+import type { StoreLimits, WriteCounts } from '../options.ts';
+import { type HeadScan, LIVE_ONLY } from '../read/heads.ts';
+import { beginRange, readAtOnce } from '../read/range-read.ts';
+import { upperBound } from '../read/range-scan.ts';
+import type { ReadView } from '../read/view.ts';
+import { linkRecord } from '../records/link-record.ts';
+import { StoredEvent } from '../records/stored-event.ts';
+import { recordFromHead, valueLengthOf } from '../records/stored-record.ts';
+import { GAPS_TABLE, gapRow } from '../revision-gaps.ts';
+import { runToEnd, type Steps } from '../steps.ts';
 import {
   CompactedError,
   type EventBatch,
@@ -30,7 +29,8 @@ import {
   type RangeOptions,
   type RangeResult,
   type WriteTransaction,
-} from './types.ts';
+} from '../types.ts';
+import type { PrivateMemtables } from './private-memtables.ts';
 
 type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | null];
 

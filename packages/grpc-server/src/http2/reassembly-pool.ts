@@ -6,7 +6,7 @@
  * simply allocated.
  */
 
-import { DEFAULT_MAX_FRAME_BYTES, FRAME_HEADER_BYTES } from '../http2/frame.ts';
+import { DEFAULT_MAX_FRAME_BYTES, FRAME_HEADER_BYTES } from './frame.ts';
 
 /**
  * One frame, then powers of two and, among the large ones, their midpoints, plus room for a key and framing.

@@ -5,7 +5,7 @@
  * stops reading when `push` returns false, and starts again when the stream has been given something.
  */
 import type { Readable } from 'node:stream';
-import type { InputBudget } from '../input-budget.ts';
+import type { InputBudget } from './input-budget.ts';
 
 /** So much of a socket's input in a turn never waits, which lets heartbeats and light clients pass. */
 const FREE_BYTES = 4 * 1024;

@@ -5,12 +5,12 @@
 import type { HeadEntry } from '../format/head-entry.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import type { Entry } from '../lsm/block.ts';
-import { LOOKUPS_PER_CHECK, RangeScan } from '../read/range-scan.ts';
-import type { ReadView } from '../read/view.ts';
+import { PageBuilder } from '../range-cache/page-builder.ts';
 import { orderInSteps, type Steps } from '../steps.ts';
 import type { Selection, SelectionOptions } from '../types.ts';
-import { PageBuilder } from './page-builder.ts';
+import { LOOKUPS_PER_CHECK, RangeScan } from './range-scan.ts';
 import { StagedKeys } from './staged-keys.ts';
+import type { ReadView } from './view.ts';
 
 /** A chosen record's numbers, in lists that grow and in those of the sort. */
 const CHOSEN_BYTES = 80;

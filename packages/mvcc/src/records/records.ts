@@ -6,10 +6,10 @@
 import { assert, InvariantError } from '../assert.ts';
 import type { BackendReader, RecordFrame, RecordVisitor, StoredFrame } from '../backend/backend.ts';
 import { ReusableFrame } from '../backend/reusable-frame.ts';
-import { isIntact } from '../format/record-checksum.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
 import { RecordSegment } from '../memtable/record-segment.ts';
+import { isIntact } from '../rows/record-checksum.ts';
 import { checkedScan, damagedRecord, damageNear } from './checked-scan.ts';
 
 /**

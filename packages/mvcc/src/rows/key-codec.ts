@@ -12,10 +12,10 @@
 
 import type { BackendReader, BackendTransaction, TableName } from '../backend/backend.ts';
 import { commonPrefixLength, compareBytes, concat, copyBytes, EMPTY, latin1 } from '../bytes.ts';
-import { putRow, type Row, removeRow } from '../sorted-rows.ts';
-import type { RowVisitor } from '../types.ts';
+import type { RowVisitor } from '../callbacks.ts';
+import { putRow, type Row, removeRow } from '../collections/sorted-rows.ts';
+import { readVarint, varintBytes, varintEnd, writeVarint } from '../format/varint.ts';
 import { openMetaRow, sealMetaRow } from './meta-row.ts';
-import { readVarint, varintBytes, varintEnd, writeVarint } from './varint.ts';
 
 const MAX_SHORT_KEY_BYTES = 1_900;
 
@@ -197,4 +197,9 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array | null {
     }
   }
   return null;
+}
+
+export function metaTable(table: string): KeyTable {
+  const prefix = Buffer.from(`${table}\0`, 'latin1');
+  return new KeyTable('meta', prefix);
 }

@@ -2,11 +2,11 @@
  * The memtables of one long transaction. They stand in for the store's empty ones while it runs, are taken
  * out while it is suspended, and stay when it commits. So reads need not tell its changes from others.
  */
-import { HeadLayer } from './memtable/head-layer.ts';
-import { RecordSegment } from './memtable/record-segment.ts';
-import { StoredEvent } from './read/stored-event.ts';
-import type { ReadView } from './read/view.ts';
-import type { EventBatch } from './types.ts';
+import { HeadLayer } from '../memtable/head-layer.ts';
+import { RecordSegment } from '../memtable/record-segment.ts';
+import type { ReadView } from '../read/view.ts';
+import { StoredEvent } from '../records/stored-event.ts';
+import type { EventBatch } from '../types.ts';
 
 export class PrivateMemtables {
   readonly #view: ReadView;

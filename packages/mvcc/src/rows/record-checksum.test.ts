@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ReusableFrame } from '../backend/reusable-frame.ts';
-import { StoredEvent } from '../read/stored-event.ts';
 import {
   ANNOTATED,
   CHECKSUM_BYTES,
@@ -9,7 +8,8 @@ import {
   RecordFields,
   recordBytes,
   writeRecord,
-} from './log-record.ts';
+} from '../format/log-record.ts';
+import { StoredEvent } from '../records/stored-event.ts';
 import { isIntact, sealRecord } from './record-checksum.ts';
 
 const frameOf = (bytes: Uint8Array) => new ReusableFrame().show(bytes, 0, bytes.length);

@@ -6,8 +6,9 @@ import { memoryBackend } from '../backend/memory.ts';
 import { EMPTY } from '../bytes.ts';
 import { RecordFields } from '../format/log-record.ts';
 import { DEFAULT_LIMITS } from '../options.ts';
-import { ReadView } from '../read/view.ts';
-import { encodeRange, MAX_ENTRY_BYTES } from './encode-range.ts';
+import { MAX_ENTRY_BYTES } from '../range-cache/entries.ts';
+import { encodeRange } from './encode-range.ts';
+import { ReadView } from './view.ts';
 
 /** @param wereFlushed whether the keys are live below the memtable */
 function withDeletedKeys(wereFlushed: boolean): ReadView {

@@ -1,9 +1,9 @@
 /** Schedules the removal of compacted records in slices, and throttles it while clients are writing. */
 
 import { EMPTY } from '../bytes.ts';
-import { type FlushContext, takeWhere } from '../flush/context.ts';
-import { readRemoval } from '../format/state.ts';
-import type { Done } from '../types.ts';
+import type { Done } from '../callbacks.ts';
+import { readRemoval } from '../rows/state.ts';
+import { type FlushContext, takeWhere } from './context.ts';
 
 /** Under write load, removal pauses after each slice for this multiple of the slice's duration. */
 const PAUSE_FACTOR = 2;
