@@ -2,10 +2,10 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { BoltWriter, createFile } from '@quorate/bbolt';
 import { parseInitialCluster, restoreSnapshot } from '@quorate/offline';
 import { freePorts } from '@quorate/testing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { writeBolt } from '../offline/etcd-files.ts';
 import { b64, call, type HttpServer, startHttpServer } from '../support/http-server.ts';
 
 const PATIENCE = { timeout: 30_000 };
@@ -52,7 +52,14 @@ describe('a restored folder', () => {
   async function restored(members: number[] | null) {
     const rig = await place();
     const snapshotPath = join(rig.folder, 'snapshot.db');
-    writeBolt(snapshotPath, { key: [], meta: [] });
+    const file = createFile(snapshotPath);
+    const writer = new BoltWriter(file);
+    for (const bucket of ['key', 'meta']) {
+      writer.beginBucket(Buffer.from(bucket));
+      writer.endBucket();
+    }
+    writer.finish();
+    file.close();
     const initialCluster = parseInitialCluster(
       members ? rig.list(...members) : 'default=http://localhost:2380',
     );

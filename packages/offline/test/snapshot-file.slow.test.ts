@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import type { SnapshotRecord, StoreBuilder } from '@quorate/mvcc';
 import { restoreSnapshot, snapshotStatus } from '@quorate/offline';
 import { withEtcdDatabase } from '@quorate/offline/testing';
+import { encodeRevisionKey } from '@quorate/server/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { encodeRevisionKey } from '../../src/snapshot-file/schema.ts';
-import { MEMORY_REFUSALS } from '../support/memory-refusals.ts';
 import { type Rows, writeBolt } from './etcd-files.ts';
 
 let folder: string;
@@ -107,7 +106,8 @@ describe('damaged rows are refused with the file, by status and by restore', () 
   });
 });
 
-test.for(MEMORY_REFUSALS)('a sound file is not called damaged after "$message"', async (refusal) => {
+test('a sound file is not called damaged after memory was refused', async () => {
   const path = image({ key: [[encodeRevisionKey(2, 0, false), keyValue(2, 16_384)]] });
-  await expect(withEtcdDatabase(path, () => Promise.reject(refusal))).rejects.toBe(refusal);
+  for (const allocate of [() => new Uint8Array(2 ** 52), () => Buffer.allocUnsafeSlow(2 ** 52)])
+    await expect(withEtcdDatabase(path, async () => allocate())).rejects.toBeInstanceOf(RangeError);
 });

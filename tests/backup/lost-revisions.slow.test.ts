@@ -6,7 +6,7 @@ import { type Client, compare, connect, op, prefix } from '@quorate/client';
 import { type RestoreOptions, restoreBackup, restoreSnapshot } from '@quorate/offline';
 import { freePorts } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { ask, startHttpServer } from '../support/http-server.ts';
+import { ask, startHttpServer } from '../../packages/server/test/support/http-server.ts';
 
 const COMPACTED = { code: 'COMPACTED' };
 const PEER_URLS = ['http://localhost:2380'];

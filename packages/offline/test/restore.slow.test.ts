@@ -30,17 +30,20 @@ import {
 } from '@quorate/offline';
 import { fillFolder, makeFolder, withStore } from '@quorate/offline/testing';
 import { User } from '@quorate/proto';
+import { Alarms, encodeAlarmKey, initialCluster, nodeEnv } from '@quorate/server/internal';
+import {
+  AlarmKind,
+  encodeFile,
+  encodeRevisionKey,
+  encodeUint64,
+  leaseRow,
+  measureFile,
+} from '@quorate/server/testing';
 import { Random } from '@quorate/testing';
 import { nodeDisk } from '@quorate/wal';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { AlarmKind, Alarms, encodeAlarmKey } from '../../src/apply/alarms.ts';
-import { initialCluster } from '../../src/cluster/bootstrap.ts';
-import { leaseRow } from '../../src/lease/lease.ts';
-import { nodeEnv } from '../../src/node/env.ts';
-import { encodeRevisionKey, encodeUint64 } from '../../src/snapshot-file/schema.ts';
-import { encodeFile, measureFile } from '../../src/snapshot-file/snapshot-encoder.ts';
-import { runMember } from '../support/running-member.ts';
 import { writeBolt } from './etcd-files.ts';
+import { runMember } from './member.ts';
 
 let folder: string;
 /** A snapshot of the store below, including its trailer. */
@@ -412,7 +415,7 @@ describe('restore', () => {
 
   test('a restored store starts neither with the old log nor without one', async () => {
     const walDirectory = join(folder, 'old-log');
-    const old = await runMember({ walDirectory });
+    const old = await runMember({ dataDirectory: join(folder, 'old-data'), walDirectory });
     await old.stop();
     const origin = open(join(folder, 'new-store'));
     origin.begin(1, 1).commit();

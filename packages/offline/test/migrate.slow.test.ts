@@ -14,9 +14,9 @@ import {
   LeaseRevokeRequest,
   PutRequest,
 } from '@quorate/proto';
+import { LEASES_TABLE } from '@quorate/server/internal';
+import { encodeRevisionKey, encodeUint64, readLease } from '@quorate/server/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { LEASES_TABLE, readLease } from '../../src/lease/lease.ts';
-import { encodeRevisionKey, encodeUint64 } from '../../src/snapshot-file/schema.ts';
 import { entry, field, LogWriter, type Rows, state, union, writeBolt } from './etcd-files.ts';
 
 let folder: string;

@@ -3,10 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { copyFolder } from '@quorate/offline';
 import { makeFolder, type NewFolder } from '@quorate/offline/testing';
+import { initialCluster, readIntent, writeIntent } from '@quorate/server/internal';
 import { nodeDisk } from '@quorate/wal';
 import { expect, onTestFinished, test } from 'vitest';
-import { initialCluster } from '../../src/cluster/bootstrap.ts';
-import { readIntent, writeIntent } from '../../src/snapshots/install-intent.ts';
 
 async function newSource(): Promise<NewFolder> {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-copy-'));
