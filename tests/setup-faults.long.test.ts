@@ -92,7 +92,7 @@ describe('pods', () => {
     );
   let first: ReturnType<typeof quorate>;
   beforeAll(async () => {
-    new Pki(top, { wallMs: Date.now, randomBytes }).create('authority', [], null);
+    await new Pki(top, { wallMs: Date.now, randomBytes }).create('authority', [], null);
     first = start(0);
     await start(1).says(/joined the cluster as a voter/);
     await first.says(/authentication is on/);

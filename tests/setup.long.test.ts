@@ -163,7 +163,7 @@ describe('a cluster from init and join', () => {
       randomBytes: (n) => new Uint8Array(n),
     });
     // By that clock they are not valid yet, so they get its dates.
-    expect(past.renewDue()).toEqual(['peer', 'server', 'root']);
+    expect(await past.renewDue()).toEqual(['peer', 'server', 'root']);
     const endOf = () => new X509Certificate(readFileSync(past.pathOf('server', 'crt'))).validToDate.getTime();
     expect(endOf()).toBeLessThan(Date.now());
     await quorate('a', 'init').says('renewed certificates');

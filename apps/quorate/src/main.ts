@@ -108,7 +108,7 @@ async function serve(config: ServerConfig): Promise<void> {
   });
   const { setupDir } = config;
   const upkeep = setupDir === null ? null : await import('./setup/upkeep.ts');
-  upkeep?.keepRenewing(setupDir!, log);
+  await upkeep?.keepRenewing(setupDir!, log);
   try {
     upkeep?.refuseLostData(setupDir!, config);
     server = await startServer(config, {

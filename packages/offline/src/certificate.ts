@@ -1,5 +1,5 @@
 /** Client certificates from the authority that `quorate init` has made. */
-import { randomBytes } from 'node:crypto';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
 
 /** All three are in PEM format. */
 export interface UserCertificate {
@@ -14,8 +14,12 @@ export async function issueUserCertificate(
   user: string,
   validityMs: number,
 ): Promise<UserCertificate> {
-  // The ASN.1 libraries take a tenth of a second to load, and no other tool needs them.
   const { Pki } = await import('@quorate/server/pki');
   const pki = new Pki(folder, { wallMs: Date.now, randomBytes });
-  return { ...pki.issueUser(user, validityMs), ca: pki.read('client-ca').cert };
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  return {
+    cert: String(await pki.issueUser(user, publicKey, validityMs)),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
+    ca: pki.read('client-ca').cert,
+  };
 }

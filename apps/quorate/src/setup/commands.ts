@@ -61,7 +61,7 @@ async function runInit(folder: SetupFolder, place: Place, values: Values): Promi
     invitePort: numberOf(values, 'invite-port', 65_535),
     invitations: numberOf(values, 'members', 9) - 1,
   } as const;
-  folder.pki.create(place.name, [place.host], null);
+  await folder.pki.create(place.name, [place.host], null);
   const backup = values['backup-to'] === undefined ? {} : await backupFlags(folder, values['backup-to']);
   const token = randomBytes(8).toString('hex');
   folder.markUnfinished(unfinished);

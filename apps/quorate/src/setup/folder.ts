@@ -8,11 +8,11 @@
  *     data/          the data folder
  */
 import { randomBytes } from 'node:crypto';
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { type Client, connect } from '@quorate/client';
-import { Pki, replaceFile } from '@quorate/server/pki';
+import { Pki, replaceFile, syncFolder } from '@quorate/server/pki';
 
 export interface Place {
   readonly name: string;
@@ -118,14 +118,5 @@ ${tls('server', 'client-ca')}peer-transport-security:
 ${tls('peer', 'peer-ca')}  # Only members have certificates of this authority, so it does not matter from which address they call.
   skip-client-san-verification: true
 `;
-  }
-}
-
-function syncFolder(path: string): void {
-  const descriptor = openSync(path, 'r');
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
   }
 }

@@ -9,9 +9,10 @@ import { createServer } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, ClientError } from '@quorate/client';
+import { pinOf } from '@quorate/server/pki';
 import { type Flags, hostOf, listenHostOf, type SetupFolder, urlOf } from './folder.ts';
 import { admitLearner } from './membership.ts';
-import { type Admission, formatToken, type JoinRequest, pinOf, TRY_AGAIN } from './protocol.ts';
+import { type Admission, formatToken, type JoinRequest, TRY_AGAIN } from './protocol.ts';
 
 export interface InvitationOptions {
   readonly count: number;
@@ -108,8 +109,7 @@ async function admit(
     );
   const learner = await admitLearner(client, name, peerUrl);
   token.memberId = BigInt(`0x${learner.memberId}`);
-  const authorities = { 'peer-ca': folder.pki.read('peer-ca'), 'client-ca': folder.pki.read('client-ca') };
-  return { ...learner, authorities, flags: { ...flags, ...learner.flags } };
+  return { ...learner, authorities: folder.pki.authorities(), flags: { ...flags, ...learner.flags } };
 }
 
 async function readRequest(request: IncomingMessage): Promise<JoinRequest> {

@@ -8,9 +8,9 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, type TLSSocket } from 'node:tls';
 import { ConfigError } from '@quorate/server';
-import { replaceFile } from '@quorate/server/pki';
+import { pinOf, replaceFile } from '@quorate/server/pki';
 import { hostOf, type Place, type SetupFolder, urlOf } from './folder.ts';
-import { type Admission, type JoinRequest, pinOf, TRY_AGAIN } from './protocol.ts';
+import { type Admission, type JoinRequest, TRY_AGAIN } from './protocol.ts';
 
 export interface JoinOptions {
   /** `HOST:PORT` of the invitation. */
@@ -36,7 +36,7 @@ export async function joinCluster(folder: SetupFolder, place: Place, options: Jo
     name: place.name,
     peerUrl,
   });
-  folder.pki.create(place.name, [place.host], authorities);
+  await folder.pki.create(place.name, [place.host], authorities);
   folder.markUnfinished({ kind: 'join', memberId, endpoints });
   folder.configure(place, flags);
   rmSync(claimFile);

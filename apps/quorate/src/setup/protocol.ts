@@ -4,7 +4,6 @@
  * The token pins the peer authority, so the joiner knows a member before it sends anything. The token's
  * secret then shows that the joiner was invited.
  */
-import { hash, type X509Certificate } from 'node:crypto';
 import type { Authorities } from '@quorate/server/pki';
 import type { Flags } from './folder.ts';
 
@@ -28,7 +27,6 @@ export interface Admission {
 /** The HTTP status of a refusal that will pass. The body of any refusal is its reason. */
 export const TRY_AGAIN = 503;
 
-export const pinOf = (authority: X509Certificate): string => hash('sha256', authority.raw, 'base64url');
 export const formatToken = (pin: string, secret: string): string => `q1.${pin}.${secret}`;
 
 export function parseToken(token: string): { pin: string; secret: string } | null {

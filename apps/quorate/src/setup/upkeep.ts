@@ -26,17 +26,17 @@ export function refuseLostData(setupDirectory: string, { dataDir }: ServerConfig
 }
 
 /** The first check precedes the start, since the certificates may have expired while the member was down. */
-export function keepRenewing(setupDirectory: string, log: Logger): void {
+export async function keepRenewing(setupDirectory: string, log: Logger): Promise<void> {
   const { pki } = new SetupFolder(setupDirectory);
-  const renew = (): void => {
+  const renew = async (): Promise<void> => {
     try {
-      const names = pki.renewDue();
+      const names = await pki.renewDue();
       if (names.length > 0) log.log('info', 'renewed certificates', { names });
     } catch (error) {
       log.log('error', 'certificates could not be renewed', { error });
     }
   };
-  renew();
+  await renew();
   setInterval(renew, RENEWAL_CHECK_MS).unref();
 }
 

@@ -8,7 +8,7 @@ import { coversHost, isSelfIssued, mayIssue, signedChain } from '@quorate/go-com
 import { commonNameIn } from '@quorate/grpc-server';
 import type { TlsConfig } from '../config/tls.ts';
 import type { CredentialSource } from './credentials.ts';
-import { serialOf } from './crl.ts';
+import { serialOf } from './der.ts';
 
 /** Why a connection is refused: the `reason` label of `quorate_tls_refused_total`. */
 export type TlsRefusalReason = 'handshake' | 'timeout' | 'untrusted' | 'revoked' | 'name' | 'address';

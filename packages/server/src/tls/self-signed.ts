@@ -4,8 +4,7 @@ import { parseKeyPair } from '@quorate/go-compat/tls';
 import type { KeyPairFiles, SelfSignedOptions } from '../config/tls.ts';
 import type { Env } from '../env.ts';
 import { isMemoryRefusal } from '../errors.ts';
-import { DAY_MS, EXPIRY_WARNING_MS, expiryMs } from './certificates.ts';
-import { issue, keyToPem } from './x509.ts';
+import { DAY_MS, EXPIRY_WARNING_MS, expiryMs, keyToPem } from './certificates.ts';
 
 /**
  * Writes a new pair, unless the files hold a usable one that is not about to expire. The folder must exist.
@@ -17,7 +16,8 @@ export async function ensureSelfSigned(
 ): Promise<void> {
   if (await isUsable(files, env.wallMs())) return;
   const validityMs = options.validityYears * 365 * DAY_MS;
-  const { certificate, key } = issue({ usage: 'peer', hosts: options.hosts, validityMs }, null, env);
+  const { issue } = await import('./x509.ts');
+  const { certificate, key } = await issue({ usage: 'peer', hosts: options.hosts, validityMs }, null, env);
   // The mode applies only to a new file. A pair that a crash tears is replaced at the next start.
   await rm(files.keyFile, { force: true });
   await writeFile(files.keyFile, keyToPem(key), { mode: 0o600, flush: true });

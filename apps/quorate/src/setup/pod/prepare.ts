@@ -34,7 +34,8 @@ export async function preparePod(folder: SetupFolder, set: PodSet, pod: Pod): Pr
   };
   const peerUrl = urlOf(place.host, place.peerPort);
   mkdirSync(folder.path, { recursive: true, mode: 0o700 });
-  folder.pki.create(pod.name, [place.host, ...pod.otherHosts], set.authorities);
+  await folder.pki.create(pod.name, [place.host, ...pod.otherHosts], set.authorities);
+  folder.pki.markExternal();
   // A pod that is being removed has an ordinal beyond the others.
   const others = ordinals(set.replicas).filter((ordinal) => ordinal !== pod.ordinal);
   const endpoints = others.map((ordinal) => urlOf(hostAt(set, ordinal), set.clientPort));

@@ -23,7 +23,7 @@ export async function resize(folder: SetupFolder, set: PodSet): Promise<void> {
   )
     return set.say('There are no pods yet.');
   mkdirSync(folder.path, { recursive: true, mode: 0o700 });
-  folder.pki.create('resize', [], set.authorities);
+  await folder.pki.create('resize', [], set.authorities);
   await using client = folder.connectAsRoot(hosts.map((host) => urlOf(host, set.clientPort)));
   const [before, after] = set.hosts.split('{n}') as [string, string];
   // A member that somebody has added from outside has no ordinal, and stays.
