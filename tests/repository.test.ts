@@ -167,7 +167,7 @@ const SERVER_LAYERS = {
     ...['data-folder', 'unsafe', 'config', 'tls'],
   ],
   member: [
-    ...['membership', 'transport', 'lease', 'auth', 'limits', 'apply'],
+    ...['operation', 'membership', 'transport', 'lease', 'auth', 'limits', 'apply'],
     ...['snapshots', 'consensus', 'cluster', 'integrity', 'member', 'node'],
   ],
   api: ['snapshot-file', 'services', 'diagnostics', 'http', 'threads'],

@@ -1,9 +1,10 @@
 /** `@quorate/server/internal` has what `@quorate/offline` shares with a member. It is not a stable API. */
 
 export { ALARMS_TABLE, Alarms, encodeAlarmKey } from './apply/alarms.ts';
-export { Applier, type ReplicatedState } from './apply/applier.ts';
+export { Applier } from './apply/applier.ts';
 export { ApplyLoop } from './apply/apply-loop.ts';
 export type { Operation } from './apply/operations.ts';
+export type { ReplicatedState } from './apply/state.ts';
 export { StateHash } from './apply/state-hash.ts';
 export { AuthStore } from './auth/auth-store.ts';
 export {

@@ -1,7 +1,6 @@
-/** What an operation touches, and so which permissions its caller needs. */
-import { type Access, ANY_USER, type Requirement, ROOT_ONLY, read, write } from '../auth/access.ts';
-import type { Operation, TxnStep } from './operations.ts';
-import { accessOfProcedure } from './procedure.ts';
+/** What an operation on keys touches, and so which permissions its caller needs. */
+import { type Access, type Requirement, read, write } from '../operation/access.ts';
+import type { TxnStep } from './kv-types.ts';
 import { subtree } from './v2/layout.ts';
 
 /** Of a range, put, delete or transaction: both branches count, at every depth (sem-143 to sem-145). */
@@ -55,47 +54,5 @@ function collect(step: TxnStep, access: Requirement[]): void {
       return;
     default:
       step.kind satisfies 'none';
-  }
-}
-
-/**
- * What the applier demands of an entry's caller.
- * @returns null for operations that members propose on their own behalf. Where a client can ask for one of
- *   them too, the policy checks that client against confirmed state before anything is proposed.
- */
-export function accessOfOperation(operation: Operation): Access | null {
-  switch (operation.kind) {
-    case 'put':
-    case 'delete-range':
-    case 'txn':
-      return accessOfStep(operation);
-    case 'procedure':
-      return accessOfProcedure(operation.request);
-    case 'v2-write':
-      return accessOfV2('write', operation.path);
-    case 'lease-revoke':
-      return [{ kind: 'write-lease', id: operation.id }];
-    case 'lease-grant':
-    case 'login':
-      return ANY_USER;
-    case 'auth':
-    case 'move':
-    case 'quota-set':
-    case 'quota-delete':
-    case 'user-limits':
-      return ROOT_ONLY;
-    case 'compact':
-    case 'revision-jump':
-    case 'alarm':
-    case 'quota-count':
-    case 'lease-expire':
-    case 'v2-expire':
-    case 'lease-checkpoint':
-    case 'member-attributes':
-    case 'member-update':
-    case 'member-key':
-    case 'cluster-version':
-    case 'downgrade':
-      return null;
   }
 }

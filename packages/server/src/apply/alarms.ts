@@ -6,6 +6,8 @@
  * `./applier.ts` enforces them.
  */
 import type { Store, WriteTransaction } from '@quorate/mvcc';
+import type { Definition } from '../operation/definition.ts';
+import type { AlarmOutcome } from './results.ts';
 
 export const AlarmKind = { none: 0, noSpace: 1, corrupt: 2 } as const;
 export const AlarmAction = { activate: 1, deactivate: 2 } as const;
@@ -98,3 +100,38 @@ export function decodeAlarmKey(key: Uint8Array): Alarm {
   const view = Buffer.from(key);
   return { memberId: view.readBigUInt64BE(0), alarm: view.readInt32BE(8) };
 }
+
+export interface AlarmOperation {
+  readonly kind: 'alarm';
+  /** ACTIVATE or DEACTIVATE of `AlarmRequest_AlarmAction`; GET does not go through the log. */
+  readonly action: number;
+  readonly memberId: bigint;
+  readonly alarm: number;
+}
+
+export const ALARM: Definition<AlarmOperation, { readonly alarms: Alarms }, AlarmOutcome> = {
+  kind: 'alarm',
+  code: 8,
+  level: 0,
+  whenCorrupt: 'applied',
+  whenFollowing: 'applied',
+  write(out, { action, memberId, alarm }) {
+    out.number(action);
+    out.int64(memberId);
+    out.number(alarm);
+  },
+  read: (input) => ({
+    kind: 'alarm',
+    action: input.number(),
+    memberId: input.uint64(),
+    alarm: input.number(),
+  }),
+  access: () => null,
+  cost: () => 'administers',
+  apply({ action, memberId, alarm }, { alarms }, { transaction }) {
+    if (action === AlarmAction.activate)
+      return { kind: 'alarm', alarms: alarms.applyActivate(transaction, memberId, alarm) };
+    const isCleared = action === AlarmAction.deactivate;
+    return { kind: 'alarm', alarms: isCleared ? alarms.applyDeactivate(transaction, memberId, alarm) : [] };
+  },
+};

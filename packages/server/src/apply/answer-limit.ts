@@ -8,7 +8,7 @@
 import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
 import { RangeRequest_SortTarget as SortTarget } from '@quorate/proto';
 import { DomainError } from '../errors.ts';
-import type { RangeOperation } from './operations.ts';
+import type { RangeOperation } from './kv-types.ts';
 import { isSorted, keyRange, passesFilters } from './range.ts';
 
 /** Charged for the objects around each record of the answer. */

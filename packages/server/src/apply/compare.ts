@@ -6,7 +6,7 @@
  */
 import type { KeyRecord, RangeOptions, RangeResult } from '@quorate/mvcc';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
-import type { Compare } from './operations.ts';
+import type { Compare } from './kv-types.ts';
 import { keyRange } from './range.ts';
 
 /** Searches for a key that fails, so that a compare over millions of keys holds none of them in memory. */

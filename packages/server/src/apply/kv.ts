@@ -2,7 +2,7 @@
 import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { AnswerLimit } from './answer-limit.ts';
-import type { DeleteRangeOperation, PutOperation } from './operations.ts';
+import type { DeleteRangeOperation, PutOperation } from './kv-types.ts';
 import { keyRange } from './range.ts';
 import type { DeleteRangeOutcome, PutOutcome } from './results.ts';
 

@@ -27,24 +27,36 @@ import { AUTH_TABLES, type AuthStore } from '../auth/auth-store.ts';
 import { Listeners } from '../concurrency/listeners.ts';
 import { DomainError } from '../errors.ts';
 import type { LeaseState } from '../lease/lessor.ts';
-import type { Operation } from './operations.ts';
+import { ROOT_ONLY } from '../operation/access.ts';
+import { type Definition, PUT_BYTES } from '../operation/definition.ts';
 
 export const MOVE_TABLE = 'move';
 const STATE_KEY = Buffer.from('state');
 const EVENTS_PER_STEP = 256;
 
-/** What a following cluster applies. Anything else would make it differ from etcd. */
-const APPLIED_WHILE_FOLLOWING: ReadonlySet<Operation['kind']> = new Set<Operation['kind']>([
-  'move',
-  'login',
-  'alarm',
-  'revision-jump',
-  'member-attributes',
-  'member-update',
-  'member-key',
-  'cluster-version',
-  'downgrade',
-]);
+export interface MoveOperation {
+  readonly kind: 'move';
+  readonly step: MoveStep;
+}
+
+export const MOVE: Definition<MoveOperation, { readonly move: Move }> = {
+  kind: 'move',
+  code: 34,
+  level: 1,
+  whenCorrupt: 'applied',
+  whenFollowing: 'applied',
+  write: (out, { step }) => out.bytes(MoveStep.encode(step)),
+  read: (input) => ({ kind: 'move', step: input.message('the step of a move', MoveStep.decode) }),
+  access: () => ROOT_ONLY,
+  // A step without data passes, so that a full cluster can be compacted, and a cutover given up.
+  cost: ({ step }) =>
+    step.events.reduce(
+      (sum, { kv }) => sum + (kv?.version ? PUT_BYTES + kv.key.length + kv.value.length : 0),
+      step.part?.data.length ?? 0,
+    ) || 'administers',
+  apply: ({ step }, { move }, { transaction, index }) => move.apply(transaction, step, index),
+  afterCommit: (_, { move }) => move.reload(),
+};
 
 /** The row of `MOVE_TABLE` with which a new cluster follows from its first moment. */
 export function followingRow(): [key: Uint8Array, value: Uint8Array] {
@@ -80,11 +92,6 @@ export class Move {
     if (this.#hasReplacedAuth) this.#auth.reload();
     this.#hasReplacedAuth = false;
     if (wasFollowing && !this.isFollowing) this.opened.emit();
-  }
-
-  /** For a cluster that follows. @throws DomainError */
-  admit({ kind }: Operation): void {
-    if (!APPLIED_WHILE_FOLLOWING.has(kind)) throw new DomainError('MEMBER_JOINING');
   }
 
   /** @throws DomainError */

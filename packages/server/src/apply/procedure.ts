@@ -7,19 +7,54 @@ import {
   procedureOf,
 } from '@quorate/client/internal';
 import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
-import type { RunRequest } from '@quorate/proto';
-import { type Access, read, write } from '../auth/access.ts';
+import { RunRequest } from '@quorate/proto';
 import { DomainError } from '../errors.ts';
+import type { Members } from '../membership/members.ts';
+import { type Access, read, write } from '../operation/access.ts';
+import { type Applying, type Definition, PUT_BYTES } from '../operation/definition.ts';
+import { EntryError } from '../operation/fields.ts';
 import { currentRevision, type Leases } from './kv.ts';
 import { keyText } from './range.ts';
 import type { ProcedureOutcome } from './results.ts';
 
+export interface ProcedureOperation {
+  readonly kind: 'procedure';
+  readonly request: RunRequest;
+}
+
+interface State {
+  readonly leases: Leases;
+  readonly members: Pick<Members, 'hasFeature'>;
+}
+
+/** So many deliveries of an item pass while the store is full, so that consumers can empty a full queue. */
+const FREE_DELIVERIES = 3;
+
+export const PROCEDURE: Definition<ProcedureOperation, State, ProcedureOutcome> = {
+  kind: 'procedure',
+  code: 30,
+  level: 1,
+  whenCorrupt: 'refused',
+  whenFollowing: 'refused',
+  write: (out, { request }) => out.bytes(RunRequest.encode(request)),
+  read(input) {
+    const request = input.message('a procedure', RunRequest.decode);
+    if (request.key.length === 0) throw new EntryError('a procedure has no key');
+    return { kind: 'procedure', request };
+  },
+  access: ({ request }) => accessOfProcedure(request),
+  cost: ({ request }) =>
+    request.add === undefined ? 'charged-when-applied' : PUT_BYTES + request.key.length,
+  apply: applyProcedure,
+};
+
 /** @throws DomainError, before anything is written */
-export function* applyProcedure(
-  transaction: WriteTransaction,
-  leases: Leases,
-  request: RunRequest,
+function* applyProcedure(
+  { request }: ProcedureOperation,
+  { leases, members }: State,
+  entry: Applying,
 ): Steps<ProcedureOutcome> {
+  const { transaction } = entry;
   const procedure = procedureOf(request);
   if (procedure === null) throw new DomainError('NOT_CAPABLE');
   let step = procedure.next();
@@ -31,6 +66,9 @@ export function* applyProcedure(
   const { writes, result } = step.value;
   for (const [, , lease = 0n] of writes)
     if (lease !== 0n && !leases.exists(lease)) throw new DomainError('LEASE_NOT_FOUND');
+  const repeated = result.deliveries?.filter(({ attempt }) => attempt > FREE_DELIVERIES).length ?? 0;
+  if (repeated > 0 && members.hasFeature('charged-claims'))
+    entry.charge(repeated * (PUT_BYTES + request.key.length));
   for (const [name, text, lease = 0n] of writes) {
     const key = keyOf(request.key, name);
     if (text === null) transaction.deleteRange({ key, end: null });

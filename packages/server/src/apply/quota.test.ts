@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { PutOperation, TxnOperation } from './operations.ts';
-import { costBytes, hasSpareRoom, SpaceQuota } from './quota.ts';
+import { costBytes, type PutOperation, type TxnOperation } from './operations.ts';
+import { hasSpareRoom, SpaceQuota } from './quota.ts';
 
 const put: PutOperation = {
   kind: 'put',

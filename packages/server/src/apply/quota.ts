@@ -1,15 +1,5 @@
-/**
- * The space quota (sem-174 to sem-176).
- *
- * The cost of a write is etcd's estimate: 256 bytes plus the data for a put, 64 for a lease, and the costlier
- * branch for a txn. Deletes and compactions are free, so that a full member can be emptied.
- */
+/** The space quota of the whole database (sem-174 to sem-176). Each definition names its operation's cost. */
 
-import type { Operation, TxnStep } from './operations.ts';
-import { isDeletion } from './v2/operations.ts';
-
-const PUT_BYTES = 256;
-const LEASE_BYTES = 64;
 /** The size is cached because every write needs it. etcd's is equally stale, by one backend batch. */
 const SIZE_MAX_AGE_MS = 100;
 /** Below the share at which a defragmentation starts, and above the room at which old log gives way. */
@@ -29,36 +19,6 @@ export function hasSpareRoom(
 ): boolean {
   const fitsQuota = quotaBytes <= 0 || fileBytes + addedBytes < SPARE_QUOTA_SHARE * quotaBytes;
   return fitsQuota && (freeDiskBytes === null || freeDiskBytes - addedBytes > SPARE_DISK_BYTES);
-}
-
-export function costBytes(operation: Operation | TxnStep): number {
-  switch (operation.kind) {
-    case 'put':
-      return PUT_BYTES + operation.key.length + operation.value.length;
-    case 'v2-write':
-      return isDeletion(operation.action) ? 0 : PUT_BYTES + operation.path.length + operation.value.length;
-    case 'procedure':
-      // Claims and acks are free, so that consumers can empty a queue that is at its quota.
-      return operation.request.add === undefined ? 0 : PUT_BYTES + operation.request.key.length;
-    case 'move':
-      // The other steps are free, so that a full cluster can be compacted, and a cutover given up.
-      return operation.step.events.reduce(
-        (sum, { kv }) => sum + (kv?.version ? PUT_BYTES + kv.key.length + kv.value.length : 0),
-        operation.step.part?.data.length ?? 0,
-      );
-    case 'lease-grant':
-      return LEASE_BYTES;
-    case 'txn':
-      return Math.max(sumOf(operation.success), sumOf(operation.failure));
-    default:
-      return 0;
-  }
-}
-
-function sumOf(steps: readonly TxnStep[]): number {
-  let sum = 0;
-  for (const step of steps) sum += costBytes(step);
-  return sum;
 }
 
 export class SpaceQuota {

@@ -25,7 +25,7 @@ import {
   RangeRequest_SortTarget as SortTarget,
   WireWriter,
 } from '@quorate/proto';
-import type { RangeOperation } from './operations.ts';
+import type { RangeOperation } from './kv-types.ts';
 import type { RangeOutcome } from './results.ts';
 import { sortByValue } from './sort-by-value.ts';
 

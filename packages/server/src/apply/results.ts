@@ -2,6 +2,8 @@
 
 import type { ProcedureResult } from '@quorate/client/internal';
 import type { KeyRecord, RangePage, Selection } from '@quorate/mvcc';
+import type { LoginOutcome } from '../auth/operations.ts';
+import type { LeaseGrantOutcome } from '../lease/operations.ts';
 import type { V2Outcome } from './v2/operations.ts';
 
 /** Filtered, sorted and limited. `revision` is the store's, for the header. */
@@ -49,12 +51,6 @@ export interface CompactOutcome {
   readonly revision: number;
 }
 
-export interface LeaseGrantOutcome {
-  readonly kind: 'lease-grant';
-  readonly id: bigint;
-  readonly ttlSec: number;
-}
-
 export interface AlarmOutcome {
   readonly kind: 'alarm';
   readonly alarms: readonly { readonly memberId: bigint; readonly alarm: number }[];
@@ -63,12 +59,6 @@ export interface AlarmOutcome {
 /** The outcome of an operation that returns no data. */
 export interface DoneOutcome {
   readonly kind: 'done';
-}
-
-export interface LoginOutcome {
-  readonly kind: 'login';
-  /** Of the log entry. */
-  readonly index: number;
 }
 
 export type Outcome =

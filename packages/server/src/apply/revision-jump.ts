@@ -6,8 +6,17 @@
  * log entry, because members that were restored separately must agree on it. A restore only opens the gap.
  */
 import { MAX_REVISION, type Store, type WriteTransaction } from '@quorate/mvcc';
-import type { RevisionJumpOperation } from './operations.ts';
+import type { Definition } from '../operation/definition.ts';
+import { flag, flags } from '../operation/fields.ts';
 import { skipIndexes } from './v2/history.ts';
+
+export interface RevisionJumpOperation {
+  readonly kind: 'revision-jump';
+  /** Whether it jumps although no restore has opened a gap. */
+  readonly isForced: boolean;
+  /** What the proposer's clock says. */
+  readonly revision: number;
+}
 
 /**
  * The clock counts revisions from here. Changing either constant could make a later restore jump less far.
@@ -23,6 +32,22 @@ export function revisionJump(wallMs: number, isForced: boolean): RevisionJumpOpe
   const revision = Math.max(0, Math.floor((wallMs - EPOCH_MS) * REVISIONS_PER_MS));
   return { kind: 'revision-jump', isForced, revision };
 }
+
+export const REVISION_JUMP: Definition<RevisionJumpOperation, { readonly store: Store }> = {
+  kind: 'revision-jump',
+  code: 21,
+  level: 0,
+  whenCorrupt: 'applied',
+  whenFollowing: 'applied',
+  write(out, { isForced, revision }) {
+    out.byte(flags(isForced));
+    out.number(revision);
+  },
+  read: (input) => ({ kind: 'revision-jump', isForced: flag(input.byte(), 0), revision: input.number() }),
+  access: () => null,
+  cost: () => 'administers',
+  apply: (operation, { store }, { transaction }) => applyRevisionJump(store, transaction, operation),
+};
 
 export function applyRevisionJump(
   store: Store,

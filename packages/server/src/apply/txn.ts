@@ -17,7 +17,7 @@ import { DomainError } from '../errors.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
 import { compareRange, compareRecord, counterexampleOptions } from './compare.ts';
 import { type Answer, addPrevious, applyDeleteRange, applyPut, currentRevision, type Leases } from './kv.ts';
-import type { TxnOperation, TxnStep } from './operations.ts';
+import type { TxnOperation, TxnStep } from './kv-types.ts';
 import { rangeOptions, shapeRangeInSteps } from './range.ts';
 import type { KvOutcome, TxnOutcome } from './results.ts';
 

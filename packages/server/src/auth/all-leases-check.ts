@@ -10,7 +10,7 @@ import type { EventBatch, Store } from '@quorate/mvcc';
 import { WorkQueue } from '@quorate/runtime';
 import type { Env } from '../env.ts';
 import type { Lessor } from '../lease/lessor.ts';
-import { read } from './access.ts';
+import { read } from '../operation/access.ts';
 import type { KeyRanges } from './key-ranges.ts';
 import { scanLease } from './lease-scan.ts';
 

@@ -13,7 +13,7 @@ import {
   Role as RoleRow,
   User as UserRow,
 } from '@quorate/proto';
-import { type Caller, ROOT } from './access.ts';
+import { type Caller, ROOT } from '../operation/access.ts';
 import { KeyRanges } from './key-ranges.ts';
 
 export interface User {

@@ -5,7 +5,7 @@
  * is answered; the applier asks it at the place that a write has in the log.
  */
 import type { Store } from '@quorate/mvcc';
-import { type Access, type Caller, NO_PASSWORD_ID, type Requirement, read } from './access.ts';
+import { type Access, type Caller, NO_PASSWORD_ID, type Requirement, read } from '../operation/access.ts';
 import type { AllLeasesCheck } from './all-leases-check.ts';
 import type { AuthStore, Grants } from './auth-store.ts';
 import type { KeyRanges } from './key-ranges.ts';

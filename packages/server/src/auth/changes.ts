@@ -7,9 +7,10 @@
 import type { WriteTransaction } from '@quorate/mvcc';
 import { type ErrorCode, services } from '@quorate/proto';
 import { DomainError } from '../errors.ts';
-import { ROOT } from './access.ts';
+import type { WireRange } from '../operation/access.ts';
+import { ROOT } from '../operation/access.ts';
 import { type AuthStore, inByteOrder } from './auth-store.ts';
-import { holdsKeys, type WireRange } from './key-ranges.ts';
+import { holdsKeys } from './key-ranges.ts';
 
 /** The methods that change something. A log entry names one by its position here: append only. */
 export const AUTH_CHANGES = [

@@ -1,11 +1,6 @@
 /** A set of keys, kept as sorted disjoint intervals so that a question about it is one binary search. */
 import { successor } from '@quorate/mvcc';
-
-/** As on the wire: an empty `rangeEnd` means the one key, a single zero byte means "from `key` on". */
-export interface WireRange {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
-}
+import type { WireRange } from '../operation/access.ts';
 
 /** `[start, end)`; a null end is beyond every key. */
 interface Interval {

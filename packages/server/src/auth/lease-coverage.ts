@@ -6,7 +6,7 @@
  * checks that key, and starts afresh if the store is ever at a revision that it was not shown.
  */
 import type { EventBatch, Store } from '@quorate/mvcc';
-import { read } from './access.ts';
+import { read } from '../operation/access.ts';
 import type { KeyRanges } from './key-ranges.ts';
 import { FIRST_BATCH_KEYS, scanLease } from './lease-scan.ts';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { read } from './access.ts';
+import { read } from '../operation/access.ts';
 import { KeyRanges } from './key-ranges.ts';
 import { scanLease } from './lease-scan.ts';
 

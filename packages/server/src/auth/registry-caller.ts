@@ -4,7 +4,7 @@
  * registration or an existing lease. The applier enforces this, so all members must agree on these rules.
  */
 import type { Metadata } from '@quorate/grpc-server';
-import { type Access, type Caller, NO_PASSWORD_ID, read } from './access.ts';
+import { type Access, type Caller, NO_PASSWORD_ID, read } from '../operation/access.ts';
 import { KeyRanges } from './key-ranges.ts';
 
 /** No user, token or certificate can have the empty name. */

@@ -23,11 +23,11 @@ export function isUndelivered(error: BackupFileError): boolean {
 
 /**
  * Turns a read that fails with EIO into an `UnreadableFileError`.
- * @param isHopeless is asked first
+ * @param isCutOff is asked first
  */
 export function namingUnreadable(
   storage: BackupStorage,
-  isHopeless: (path: string) => boolean,
+  isCutOff: (path: string) => boolean,
   onRead: (path: string) => void = () => {},
 ): BackupStorage {
   return {
@@ -40,7 +40,7 @@ export function namingUnreadable(
         onRead(path);
         return file;
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'EIO' || !isHopeless(path)) throw error;
+        if ((error as NodeJS.ErrnoException).code !== 'EIO' || !isCutOff(path)) throw error;
         throw new UnreadableFileError(path, error as Error);
       }
     },
@@ -50,10 +50,10 @@ export function namingUnreadable(
 /** For a caller that tries again. Giving up on a file in an outage costs it one snapshot. */
 export function namingLastinglyUnreadable(storage: BackupStorage, monotonicMs: () => number): BackupStorage {
   const failing = new Map<string, { readonly sinceMs: number; attempts: number }>();
-  const isHopeless = (path: string): boolean => {
+  const isCutOff = (path: string): boolean => {
     const failures = failing.get(path) ?? { sinceMs: monotonicMs(), attempts: 0 };
     failing.set(path, failures);
     return ++failures.attempts >= MIN_ATTEMPTS && monotonicMs() - failures.sinceMs >= MIN_FAILING_MS;
   };
-  return namingUnreadable(storage, isHopeless, (path) => failing.delete(path));
+  return namingUnreadable(storage, isCutOff, (path) => failing.delete(path));
 }

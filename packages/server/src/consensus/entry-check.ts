@@ -8,8 +8,8 @@
 import { decodeConfChange, type Entry, EntryType, ProtocolError } from '@quorate/raft';
 import { decodeEntry, encodeEntry, timeOfEntry, withTime } from '../apply/entry-codec.ts';
 import type { Operation, TxnStep } from '../apply/operations.ts';
-import type { Caller } from '../auth/access.ts';
 import { decodeChange } from '../membership/change.ts';
+import type { Caller } from '../operation/access.ts';
 
 /** A forwarded entry whose time is further from the leader's clock gets the leader's time. */
 const MAX_SKEW_MS = 100;

@@ -3,7 +3,6 @@
 import type { Store } from '@quorate/mvcc';
 import type { Alarm } from '../apply/alarms.ts';
 import type { Operation } from '../apply/operations.ts';
-import type { Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { MemberConfig, MemberLimits } from '../config/member-config.ts';
 import type { Env, LogLevel } from '../env.ts';
@@ -12,6 +11,7 @@ import type { Quotas } from '../limits/quotas.ts';
 import type { MembershipChange } from '../membership/change.ts';
 import type { Feature } from '../membership/features.ts';
 import type { MemberInfo } from '../membership/members.ts';
+import type { Caller } from '../operation/access.ts';
 import type { Network } from '../transport/network.ts';
 import type { Recheck } from './config-changes.ts';
 import type { ProposalDone } from './proposals.ts';

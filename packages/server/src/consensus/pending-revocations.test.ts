@@ -2,7 +2,7 @@ import { EntryType } from '@quorate/raft';
 import { expect, test } from 'vitest';
 import { encodeEntry } from '../apply/entry-codec.ts';
 import type { Operation } from '../apply/operations.ts';
-import type { Caller } from '../auth/access.ts';
+import type { Caller } from '../operation/access.ts';
 import { PendingRevocations } from './pending-revocations.ts';
 
 const entry = (index: number, term: number, operation?: Operation, caller: Caller | null = null) => ({

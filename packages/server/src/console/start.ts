@@ -59,7 +59,8 @@ export function startConsole(
   return {
     routes: { plugin },
     isMemberOrigin: (origin) => otherOrigins().includes(origin),
-    restrict: (handlers) => (isReadOnly ? readOnlyForPages(handlers, config.corsOrigins) : handlers),
+    restrict: (handlers) =>
+      isReadOnly ? readOnlyForPages(handlers, config.corsOrigins, member.limits.maxTxnOps) : handlers,
   };
 }
 

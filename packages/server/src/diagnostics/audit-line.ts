@@ -12,9 +12,9 @@ import {
   ResponseHeader,
   services,
 } from '@quorate/proto';
-import { type Access, ROOT } from '../auth/access.ts';
 import { printable } from '../logging/printable.ts';
 import { redactUrls } from '../logging/redact.ts';
+import { type Access, ROOT } from '../operation/access.ts';
 import type { BegunCall, EndedCall } from '../services/activity/observed-calls.ts';
 
 type Fields = Record<string, unknown>;

@@ -2,13 +2,13 @@
 
 import { type CallContext, type Handler, type HandlerTable, Status } from '@quorate/grpc-server';
 import { grpcStatusName } from '@quorate/proto';
-import { accessOfOperation } from '../apply/access.ts';
 import { decodeEntry } from '../apply/entry-codec.ts';
-import { firstKey } from '../auth/access.ts';
+import { accessOfOperation } from '../apply/operations.ts';
 import { printable } from '../logging/printable.ts';
 import { ThrottledLog } from '../logging/throttled-log.ts';
 import { prefixOf } from '../member/key-folders.ts';
 import type { MeasuredMember } from '../member/views.ts';
+import { firstKey } from '../operation/access.ts';
 import { exponentialBuckets, Histogram, OutcomeHistograms } from '../telemetry/histogram.ts';
 import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import { STEP_HINTS, stepsOf, type Timeline } from '../telemetry/timeline.ts';

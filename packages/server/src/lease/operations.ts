@@ -1,4 +1,8 @@
 /** The log entries that change leases. */
+import type { Steps, WriteTransaction } from '@quorate/mvcc';
+import { ANY_USER, type Caller } from '../operation/access.ts';
+import type { Definition } from '../operation/definition.ts';
+import type { LeaseState } from './lessor.ts';
 
 export interface LeaseGrantOperation {
   readonly kind: 'lease-grant';
@@ -37,3 +41,121 @@ export interface LeaseCheckpointOperation {
     readonly remainingTtlSec: number;
   }[];
 }
+
+export interface LeaseGrantOutcome {
+  readonly kind: 'lease-grant';
+  readonly id: bigint;
+  readonly ttlSec: number;
+}
+
+/** Who holds how many leases. `../limits/user-limits.ts` counts that. */
+interface LeaseOwners {
+  admitLease(caller: Caller | null): string | null;
+  addLease(transaction: WriteTransaction, id: bigint, user: string): void;
+  removeLease(transaction: WriteTransaction, id: bigint): void;
+}
+
+interface State {
+  readonly leases: LeaseState;
+  readonly userLimits: LeaseOwners;
+}
+
+const LEASE_BYTES = 64;
+
+export const LEASE_GRANT: Definition<LeaseGrantOperation, State, LeaseGrantOutcome> = {
+  kind: 'lease-grant',
+  code: 5,
+  level: 0,
+  whenCorrupt: 'refused',
+  whenFollowing: 'refused',
+  write(out, { id, ttlSec }) {
+    out.int64(id);
+    out.number(ttlSec);
+  },
+  read: (input) => ({ kind: 'lease-grant', id: input.int64(), ttlSec: input.number() }),
+  access: () => ANY_USER,
+  cost: () => LEASE_BYTES,
+  apply({ id, ttlSec }, { leases, userLimits }, { transaction, caller, index }) {
+    const owner = userLimits.admitLease(caller);
+    leases.applyGrant(transaction, id, ttlSec, index);
+    if (owner !== null) userLimits.addLease(transaction, id, owner);
+    return { kind: 'lease-grant', id, ttlSec };
+  },
+};
+
+export const LEASE_REVOKE: Definition<LeaseRevokeOperation, State> = {
+  kind: 'lease-revoke',
+  code: 6,
+  level: 0,
+  whenCorrupt: 'refused',
+  whenFollowing: 'refused',
+  write: (out, { id }) => out.int64(id),
+  read: (input) => ({ kind: 'lease-revoke', id: input.int64() }),
+  access: ({ id }) => [{ kind: 'write-lease', id }],
+  cost: () => 'frees',
+  *apply({ id }, { leases, userLimits }, { transaction }): Steps<void> {
+    yield* leases.applyRevoke(transaction, id);
+    userLimits.removeLease(transaction, id);
+  },
+};
+
+export const LEASE_EXPIRE: Definition<LeaseExpireOperation, State> = {
+  kind: 'lease-expire',
+  code: 14,
+  level: 0,
+  whenCorrupt: 'refused',
+  whenFollowing: 'refused',
+  write(out, { id, grantIndex, term }) {
+    out.int64(id);
+    out.number(grantIndex);
+    out.number(term);
+  },
+  read: (input) => ({
+    kind: 'lease-expire',
+    id: input.int64(),
+    grantIndex: input.number(),
+    term: input.number(),
+  }),
+  access: () => null,
+  cost: () => 'frees',
+  *apply(operation, { leases, userLimits }, { transaction, term }): Steps<void> {
+    yield* leases.applyExpire(transaction, operation, term);
+    userLimits.removeLease(transaction, operation.id);
+  },
+};
+
+export const LEASE_CHECKPOINT: Definition<LeaseCheckpointOperation, State> = {
+  kind: 'lease-checkpoint',
+  code: 15,
+  level: 0,
+  whenCorrupt: 'applied',
+  whenFollowing: 'refused',
+  write(out, { term, checkpoints }) {
+    out.number(term);
+    out.list(checkpoints, ({ id, grantIndex, remainingTtlSec }) => {
+      out.int64(id);
+      out.number(grantIndex);
+      out.number(remainingTtlSec);
+    });
+  },
+  read: (input) => ({
+    kind: 'lease-checkpoint',
+    term: input.number(),
+    checkpoints: input.list(() => ({
+      id: input.int64(),
+      grantIndex: input.number(),
+      remainingTtlSec: input.number(),
+    })),
+  }),
+  access: () => null,
+  cost: () => 'overwrites',
+  apply: (operation, { leases }, { transaction, term }) =>
+    leases.applyCheckpoint(transaction, operation, term),
+  formerReaders: {
+    7: (input) => ({
+      kind: 'lease-checkpoint',
+      term: 0,
+      checkpoints: input.list(() => ({ id: input.int64(), grantIndex: 0, remainingTtlSec: input.number() })),
+    }),
+  },
+};

@@ -4,10 +4,11 @@
  * A user may spend one second's worth at once. The size of a response is known only afterwards, so bytes can
  * be overdrawn, and the user's next calls wait until they are repaid.
  */
-import type { Caller } from '../auth/access.ts';
+
 import type { Env, Timer } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
 import { ThrottledLog } from '../logging/throttled-log.ts';
+import type { Caller } from '../operation/access.ts';
 import type { UserBounds } from './operations.ts';
 import { limitText, type UserLimits } from './user-limits.ts';
 

@@ -5,11 +5,11 @@
  * A lease has an owner only if its user had a limit on leases at the grant, so other leases cost nothing.
  */
 import type { Store, WriteTransaction } from '@quorate/mvcc';
-import type { Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { Listeners } from '../concurrency/listeners.ts';
 import { DomainError } from '../errors.ts';
 import { leaseKey } from '../lease/lease.ts';
+import type { Caller } from '../operation/access.ts';
 import type { UserBounds, UserLimitsOperation } from './operations.ts';
 
 /** From a user's name to its bounds as JSON. */

@@ -7,7 +7,7 @@
  *
  * Unlike etcd's, this gate also opens if catching up fails, so that an operator can get a status or a
  * snapshot. The member then stays `isStale`: Patroni would believe a lock's former owner, and watchers would
- * resume from an older revision. It is now among those that clients balance over, so while it `isStranded` it
+ * resume from an older revision. It is now among those that clients balance over, so while it `isCutOff` it
  * sends their other calls elsewhere too.
  */
 
@@ -30,7 +30,7 @@ interface HeldConnection {
 }
 
 interface GatedMember extends ServedMember {
-  markStale(isHopeless: () => boolean): void;
+  markStale(isCutOff: () => boolean): void;
 }
 
 export class ClientGate {
@@ -49,7 +49,7 @@ export class ClientGate {
     this.#startedMs = this.#leaderSeenMs = this.#cutOffSeenMs = member.env.monotonicMs();
     if (member.isAlone && !member.isLearner) return;
     this.#held = [];
-    member.markStale(() => this.#isHopeless());
+    member.markStale(() => this.#isCutOff());
     member.onLeaderChange(() => member.env.afterPoll(() => this.#maybeConfirm()));
     this.#poll();
     void member.stopped.then(() => {
@@ -90,13 +90,13 @@ export class ClientGate {
   }
 
   /** When the others have just come up, calls wait for the election, as they do in etcd. */
-  #isHopeless(): boolean {
+  #isCutOff(): boolean {
     if (this.#held !== null) return false;
     const { env, limits } = this.#member;
-    return this.#isCutOff() || env.monotonicMs() - this.#cutOffSeenMs >= limits.requestTimeoutMs;
+    return this.#lacksQuorum() || env.monotonicMs() - this.#cutOffSeenMs >= limits.requestTimeoutMs;
   }
 
-  #isCutOff(): boolean {
+  #lacksQuorum(): boolean {
     const { leader, memberId, network } = this.#member;
     const voters = this.#member.members().filter(({ isLearner }) => !isLearner);
     const reached = voters.filter(({ id }) => id === memberId || network.connectedSince(id) !== null);
@@ -105,7 +105,7 @@ export class ClientGate {
 
   #poll(): void {
     if (this.#isDone) return;
-    if (this.#isCutOff()) this.#cutOffSeenMs = this.#member.env.monotonicMs();
+    if (this.#lacksQuorum()) this.#cutOffSeenMs = this.#member.env.monotonicMs();
     if (this.#held !== null) this.#checkDeadlines();
     this.#timer = this.#member.env.setTimer(POLL_MS, () => this.#poll());
     this.#maybeConfirm();

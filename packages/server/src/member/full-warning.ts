@@ -1,9 +1,10 @@
 /** Tells the operator of a full database who wrote to it last, and what fills it. */
-import { accessOfOperation } from '../apply/access.ts';
+
 import type { Operation } from '../apply/operations.ts';
-import { type Caller, firstKey } from '../auth/access.ts';
+import { accessOfOperation } from '../apply/operations.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import { printable } from '../logging/printable.ts';
+import { type Caller, firstKey } from '../operation/access.ts';
 import { prefixOf, SLASH } from './key-folders.ts';
 import { type Space, SpaceFold } from './space.ts';
 

@@ -276,8 +276,8 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
     this.#requests.confirmRead(...request);
   }
 
-  markStale(isHopeless: () => boolean): void {
-    this.#requests.markStale(isHopeless);
+  markStale(isCutOff: () => boolean): void {
+    this.#requests.markStale(isCutOff);
   }
 
   raiseCorruptAlarm(memberId: bigint): void {
@@ -310,8 +310,8 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
     return this.#requests.isStale;
   }
 
-  get isStranded(): boolean {
-    return this.#requests.isStranded;
+  get isCutOff(): boolean {
+    return this.#requests.isCutOff;
   }
 
   /** Whether a write has run into this member's quota since start-up. */

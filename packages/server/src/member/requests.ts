@@ -6,9 +6,8 @@
 import { encodeConfChange } from '@quorate/raft';
 import type { Applied } from '../apply/applier.ts';
 import { decodeEntry, EntryError } from '../apply/entry-codec.ts';
-import type { Operation } from '../apply/operations.ts';
+import { levelOfOperation, type Operation } from '../apply/operations.ts';
 import { NO_STAMP, Stamps } from '../apply/stamp.ts';
-import type { Caller } from '../auth/access.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import type { Driver } from '../consensus/driver.ts';
 import { encodeChecked } from '../consensus/entry-check.ts';
@@ -17,7 +16,7 @@ import type { Reads, Urgency } from '../consensus/reads.ts';
 import { type Cancellable, DomainError, type Done } from '../errors.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
 import { encodeChange, type MembershipChange } from '../membership/change.ts';
-import { levelOfOperation } from '../membership/features.ts';
+import type { Caller } from '../operation/access.ts';
 import type { MemberLifecycle } from './lifecycle.ts';
 import type { MeasuredMember } from './views.ts';
 import type { WriteAdmission } from './write-admission.ts';
@@ -46,7 +45,7 @@ export class Requests {
   readonly #failpoint: Failpoint;
   readonly #stamps = new Stamps();
   #isStale = false;
-  #isHopeless = (): boolean => false;
+  #isCutOff = (): boolean => false;
 
   constructor(member: RequestHost, parts: RequestParts) {
     this.#member = member;
@@ -62,14 +61,18 @@ export class Requests {
     return this.#isStale || this.#member.awaitsJump;
   }
 
-  get isStranded(): boolean {
-    return this.#isStale && this.#isHopeless();
+  get isCutOff(): boolean {
+    return this.#isStale && this.#isCutOff();
   }
 
-  /** Makes it stale until a read has been confirmed or a write answered, and stranded while `isHopeless`. */
-  markStale(isHopeless: () => boolean): void {
+  /**
+   * Notes that the member may be behind its cluster. It has caught up once a read has been confirmed or a
+   * write has been answered.
+   * @param isCutOff tells whether the member has no prospect of catching up soon
+   */
+  markStale(isCutOff: () => boolean): void {
     this.#isStale = true;
-    this.#isHopeless = isHopeless;
+    this.#isCutOff = isCutOff;
   }
 
   propose(
@@ -179,7 +182,7 @@ export class Requests {
     sequence: number,
     data: Uint8Array,
     operation: Operation,
-    { refusal, outcome }: Applied,
+    { refusal, outcome, costBytes }: Applied,
     committedMs: number | null,
   ): void {
     const done = this.#proposals.take(origin, sequence, data, committedMs);
@@ -189,7 +192,7 @@ export class Requests {
     }
     // Writes through other members fill this disk too, so every entry is checked. The write that crosses
     // the quota has been applied, so it succeeds, and the alarm stops the next (sem-177).
-    if (refusal === null && this.#admission.hasFilledQuota(operation, committedMs ?? 0))
+    if (refusal === null && this.#admission.hasFilledQuota(costBytes, committedMs ?? 0))
       this.#admission.refuseOverQuota(operation, decodeEntry(data).caller, null);
     done?.(refusal, outcome);
     this.#lifecycle.checkDrained();

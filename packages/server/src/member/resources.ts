@@ -1,6 +1,7 @@
 import type { HardState, RaftConfig, RawNode } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
-import type { Applier, ReplicatedState } from '../apply/applier.ts';
+import type { Applier } from '../apply/applier.ts';
+import type { ReplicatedState } from '../apply/state.ts';
 import type { StateHash } from '../apply/state-hash.ts';
 import type { PeersAtStart } from '../cluster/peers.ts';
 import type { DataFolder } from '../data-folder/data-folder.ts';

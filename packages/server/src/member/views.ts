@@ -6,7 +6,6 @@ import type { EventBatch } from '@quorate/mvcc';
 import type { Entry } from '@quorate/raft';
 import type { Move } from '../apply/move.ts';
 import type { Operation } from '../apply/operations.ts';
-import type { Caller } from '../auth/access.ts';
 import type { ClusterAdmin } from '../cluster/admin.ts';
 import type { Accounts } from '../config/accounts.ts';
 import type { ActingHost, ConsensusHost, MemberStatus } from '../consensus/host.ts';
@@ -17,6 +16,7 @@ import type { Cancellable } from '../errors.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Throttle } from '../limits/throttle.ts';
 import type { UserLimits } from '../limits/user-limits.ts';
+import type { Caller } from '../operation/access.ts';
 import type { Histogram } from '../telemetry/histogram.ts';
 import type { Timeline } from '../telemetry/timeline.ts';
 import type { ActivityMetrics } from './activity-metrics.ts';
@@ -47,8 +47,8 @@ export interface ServedMember
   readonly isJoining: boolean;
   /** The store may be older than what clients have seen, so serializable reads and watches are refused. */
   readonly isStale: boolean;
-  /** Stale, and not about to catch up: a call that needs the cluster would only time out here. */
-  readonly isStranded: boolean;
+  /** The member is stale and not about to catch up, so a call that needs the cluster would time out. */
+  readonly isCutOff: boolean;
   /** Whether the member list holds this member's current name and client URLs. */
   readonly isPublished: boolean;
   /** Whether a write to the log is long overdue. Requests may still succeed, but its vote is missing. */

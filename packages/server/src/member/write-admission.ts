@@ -1,14 +1,14 @@
 /** Turns writes away when the member is overloaded or full, and raises alarms (sem-013, sem-176). */
 
 import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
-import type { Operation } from '../apply/operations.ts';
-import { costBytes, SpaceQuota } from '../apply/quota.ts';
-import type { Caller } from '../auth/access.ts';
+import { costBytes, type Operation } from '../apply/operations.ts';
+import { SpaceQuota } from '../apply/quota.ts';
 import type { Accounts } from '../config/accounts.ts';
 import { EXPIRY_LIMIT_FACTOR, MAX_APPLY_BACKLOG } from '../consensus/backlog.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import type { ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { DomainError, type Done } from '../errors.ts';
+import type { Caller } from '../operation/access.ts';
 import { FullWarning } from './full-warning.ts';
 import type { MemberLifecycle } from './lifecycle.ts';
 
@@ -66,9 +66,9 @@ export class WriteAdmission {
     return !this.#quota.fits(costBytes(operation), nowMs);
   }
 
-  /** As `exceedsQuota`, for an operation that has been applied. */
-  hasFilledQuota(operation: Operation, nowMs: number): boolean {
-    return this.#quota.isFullAfter(costBytes(operation), nowMs);
+  /** As `exceedsQuota`, for an operation that has been applied and charged so much. */
+  hasFilledQuota(chargedBytes: number, nowMs: number): boolean {
+    return this.#quota.isFullAfter(chargedBytes, nowMs);
   }
 
   /** Raises NOSPACE before answering, so that a retry on another member is refused as well. */

@@ -4,46 +4,26 @@
  * Each release has a *feature level*, and has all features up to it. The cluster's level is the lowest one
  * that its members have reported (`version-monitor.ts`). It is agreed through the log, and never falls.
  *
- * To add a feature, add a line with a level above that of the last release. Entries of the kinds in
- * `operations` are then refused below that level. For anything else, ask `hasFeature`: of the member before
- * proposing or sending, and of `Members` while applying, where every member gets the same answer.
+ * The definition of an operation names its own level. For anything else, add a line here and ask
+ * `hasFeature`: of the member before proposing or sending, and of `Members` while applying, where every
+ * member gets the same answer.
  */
+import type { FeatureLevel } from '../operation/definition.ts';
 
-interface FeatureFacts {
-  readonly level: number;
-  /** The kinds of log entries that members below this level cannot decode. */
-  readonly operations?: readonly string[];
-}
+/** The level of this release. One that names no level has level 0. */
+export const FEATURE_LEVEL: FeatureLevel = 2;
 
 const FEATURES = {
-  'answer-limits': { level: 1 },
-  procedures: { level: 1, operations: ['procedure'] },
-  move: { level: 1, operations: ['move'] },
-  stamps: { level: 1 },
-  'member-keys': { level: 1, operations: ['member-key'] },
-  limits: { level: 1, operations: ['quota-set', 'quota-delete', 'quota-count', 'user-limits'] },
-} as const satisfies Record<string, FeatureFacts>;
+  'answer-limits': 1,
+  stamps: 1,
+  'member-keys': 1,
+  'charged-claims': 2,
+} as const satisfies Record<string, FeatureLevel>;
 
 export type Feature = keyof typeof FEATURES;
 
-/** The kinds that the table names. `../apply/operations.ts` has the compiler check that each exists. */
-export type GatedKind = Extract<(typeof FEATURES)[Feature], { operations: unknown }>['operations'][number];
-
-const ALL_FACTS: readonly FeatureFacts[] = Object.values(FEATURES);
-
-/** The level of this release. One that names no level has level 0. */
-export const FEATURE_LEVEL: number = Math.max(...ALL_FACTS.map(({ level }) => level));
-
-const OPERATION_LEVELS: ReadonlyMap<string, number> = new Map(
-  ALL_FACTS.flatMap(({ level, operations = [] }) => operations.map((kind) => [kind, level] as const)),
-);
-
 export function levelOfFeature(feature: Feature): number {
-  return FEATURES[feature].level;
-}
-
-export function levelOfOperation({ kind }: { readonly kind: string }): number {
-  return OPERATION_LEVELS.get(kind) ?? 0;
+  return FEATURES[feature];
 }
 
 /**

@@ -1,8 +1,8 @@
 /** The methods of our own service that set and list quotas and the limits of users. */
 import { Status, type UnaryCall } from '@quorate/grpc-server';
 import { type Init, type MethodDescriptor, services, type Quota as WireQuota } from '@quorate/proto';
+import type { Operation } from '../apply/operations.ts';
 import { inByteOrder } from '../auth/auth-store.ts';
-import type { LimitOperation } from '../limits/operations.ts';
 import { MAX_PREFIX_BYTES, type PrefixQuota } from '../limits/quota.ts';
 import type { ServedMember } from '../member/views.ts';
 import { confirmReadFor } from './confirm-read.ts';
@@ -37,7 +37,7 @@ export function limitHandlers(member: ServedMember, header: ResponseHeader): Rou
   /** @param operationOf returns what is wrong with the request, if anything is */
   function change<Request, Response>(
     method: MethodDescriptor<Request, Response>,
-    operationOf: (request: Request) => LimitOperation | string,
+    operationOf: (request: Request) => Operation | string,
     answer: (request: Request) => Init<Response>,
   ): Route {
     return unaryRoute(member, method, (request, call, encodedBytes) => {

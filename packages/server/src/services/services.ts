@@ -13,6 +13,7 @@ import { createTopService } from './activity/top.ts';
 import { authHandlers } from './auth/auth.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { intercept } from './auth/interceptor.ts';
+import { methodPolicies } from './auth/policy.ts';
 import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { TokenProvider } from './auth/tokens.ts';
 import { clusterHandlers } from './cluster/cluster.ts';
@@ -131,7 +132,10 @@ function guarded(
   calls: ObservedCalls,
   handlers: readonly Route[],
 ): Map<string, Handler> {
+  const policies = methodPolicies(authenticator.member.limits.maxTxnOps);
   return new Map(
-    intercept(authenticator, handlers, calls).map((entry) => stateGuard(authenticator.member, entry)),
+    intercept(authenticator, handlers, calls).map((route) =>
+      stateGuard(authenticator.member, route, policies.get(route[0])!),
+    ),
   );
 }

@@ -105,8 +105,8 @@ export class V2Api {
       return exchange.sendPlainError(405, 'Method Not Allowed', { Allow: methods.join() });
     if (isForgeable && exchange.method === 'POST')
       throw new HttpError(403, 'a POST from another origin needs that origin in --cors');
-    const { isJoining, isStale, isStranded } = this.#member;
-    const refusesKeys = ['GET', 'HEAD'].includes(exchange.method) ? isStale : isStranded;
+    const { isJoining, isStale, isCutOff } = this.#member;
+    const refusesKeys = ['GET', 'HEAD'].includes(exchange.method) ? isStale : isCutOff;
     if (isJoining || this.#member.move.isFollowing || (pattern === KEYS && refusesKeys))
       throw new HttpError(503, 'the member is still joining the cluster');
     exchange.response.setHeader('X-Etcd-Cluster-Id', this.#clusterId);

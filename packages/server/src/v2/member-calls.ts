@@ -2,9 +2,9 @@
 
 import type { Operation } from '../apply/operations.ts';
 import type { Outcome } from '../apply/results.ts';
-import type { Caller } from '../auth/access.ts';
 import { DomainError } from '../errors.ts';
 import type { ServedMember } from '../member/views.ts';
+import type { Caller } from '../operation/access.ts';
 
 export const NO_DEADLINE = Number.POSITIVE_INFINITY;
 

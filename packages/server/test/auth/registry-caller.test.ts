@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { read, write } from '../../src/auth/access.ts';
 import { authorize } from '../../src/auth/authorize.ts';
 import { REGISTRY_CALLER, REGISTRY_CREDENTIALS } from '../../src/auth/registry-caller.ts';
+import { read, write } from '../../src/operation/access.ts';
 import { LocalClient } from '../../src/services/local-client.ts';
 import { Auth, KV, keys, SecuredCluster } from './secured-cluster.ts';
 

@@ -1,8 +1,8 @@
 /** Users and roles are mirrored in memory, so only a restart or a snapshot shows what was written. */
 import { beforeEach, expect, it } from 'vitest';
-import { NO_PASSWORD_ID, read } from '../../src/auth/access.ts';
 import { AuthStore } from '../../src/auth/auth-store.ts';
 import { authorize } from '../../src/auth/authorize.ts';
+import { NO_PASSWORD_ID, read } from '../../src/operation/access.ts';
 import { Auth, READ, SecuredCluster, WRITE } from './secured-cluster.ts';
 
 let cluster: SecuredCluster;

@@ -222,6 +222,6 @@ test('v2 refuses reads while stale, and writes while stranded', async () => {
   vi.spyOn(server.server.member, 'isStale', 'get').mockReturnValue(true);
   expect([await statusOf('GET'), await statusOf('HEAD')]).toEqual([503, 503]);
   expect(await statusOf('POST')).toBe(201);
-  vi.spyOn(server.server.member, 'isStranded', 'get').mockReturnValue(true);
+  vi.spyOn(server.server.member, 'isCutOff', 'get').mockReturnValue(true);
   expect(await statusOf('POST')).toBe(503);
 });

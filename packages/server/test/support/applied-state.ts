@@ -11,6 +11,7 @@ import { SimEnv } from '@quorate/testing';
 import { Alarms } from '../../src/apply/alarms.ts';
 import { type Applied, Applier } from '../../src/apply/applier.ts';
 import type { Operation } from '../../src/apply/operations.ts';
+import { StateHash } from '../../src/apply/state-hash.ts';
 import { AuthStore } from '../../src/auth/auth-store.ts';
 import type { Env } from '../../src/env.ts';
 import type { Failpoint } from '../../src/failures/failpoints.ts';
@@ -22,6 +23,7 @@ export interface AppliedState {
   readonly store: Store;
   readonly backend: MemoryBackend;
   readonly alarms: Alarms;
+  readonly stateHash: StateHash;
   readonly quotas: Applier['quotas'];
   readonly move: Applier['move'];
   /** Applies the next entry. */
@@ -47,8 +49,10 @@ export function appliedState(
   const alarms = new Alarms(store);
   const members = new Members(store);
   const leases = new Lessor({ env: env as unknown as Env, store });
+  const stateHash = new StateHash();
+  stateHash.reload(store);
   const applier = new Applier(
-    { store, leases, auth: new AuthStore(store), alarms, members },
+    { store, leases, auth: new AuthStore(store), alarms, members, stateHash },
     options.failpoint ?? (() => {}),
   );
   return {
@@ -56,6 +60,7 @@ export function appliedState(
     store,
     backend,
     alarms,
+    stateHash,
     quotas: applier.quotas,
     move: applier.move,
     apply(operation, isAwaited = true) {

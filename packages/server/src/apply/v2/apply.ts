@@ -4,7 +4,7 @@
  * A refusal is an outcome and does not abort the transaction, so every check comes before the first change.
  */
 import type { Steps, WriteTransaction } from '@quorate/mvcc';
-import { type Access, write } from '../../auth/access.ts';
+import { type Access, write } from '../../operation/access.ts';
 import { appendEvents, type HistoryStore, readBounds } from './history.ts';
 import {
   decodeNode,

@@ -3,8 +3,8 @@
  * nobody observes, a call costs one comparison.
  */
 import { type CallContext, Status, type UnaryCall, type UnaryHandler } from '@quorate/grpc-server';
-import type { Access } from '../../auth/access.ts';
 import { Listeners } from '../../concurrency/listeners.ts';
+import type { Access } from '../../operation/access.ts';
 import type { Authenticator } from '../auth/authenticator.ts';
 import { AuthorizedCall } from '../auth/authorized-call.ts';
 import { accessRules, MAX_ANONYMOUS_BYTES, PUBLIC, type Rule } from '../auth/policy.ts';

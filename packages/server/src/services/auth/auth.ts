@@ -13,12 +13,12 @@ import {
   Permission_Type,
   services,
 } from '@quorate/proto';
-import { ROOT } from '../../auth/access.ts';
 import { inByteOrder } from '../../auth/auth-store.ts';
 import { AUTH_CHANGES, type AuthChange, decodeAuthChange, MAX_NAME_BYTES } from '../../auth/changes.ts';
 import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
 import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { ROOT } from '../../operation/access.ts';
 import { confirmReadFor } from '../confirm-read.ts';
 import { resumableStatusOf } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';

@@ -2,12 +2,12 @@
 
 import type { CallContext } from '@quorate/grpc-server';
 import { metadataKeys } from '@quorate/proto';
-import { type Access, type Caller, NO_PASSWORD_ID } from '../../auth/access.ts';
 import { AllLeasesCheck } from '../../auth/all-leases-check.ts';
 import { type AuthorizationState, authorize, type Denial, readsEverything } from '../../auth/authorize.ts';
 import { LeaseCoverage } from '../../auth/lease-coverage.ts';
 import { REGISTRY_CALLER, REGISTRY_CREDENTIALS } from '../../auth/registry-caller.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { type Access, type Caller, NO_PASSWORD_ID } from '../../operation/access.ts';
 import type { Identity, TokenProvider } from './tokens.ts';
 
 const BEARER = 'Bearer ';

@@ -2,7 +2,7 @@
 import type { CallContext, Metadata, ResponseFields } from '@quorate/grpc-server';
 import type { ErrorCode } from '@quorate/proto';
 import type { Owner } from '@quorate/runtime';
-import type { Caller } from '../../auth/access.ts';
+import type { Caller } from '../../operation/access.ts';
 
 export class AuthorizedCall<Inner extends CallContext> implements CallContext {
   declare readonly inner: Inner;

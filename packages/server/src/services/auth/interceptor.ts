@@ -10,10 +10,10 @@
  */
 import type { Handler, Status, UnaryCall, UnaryHandler } from '@quorate/grpc-server';
 import { metadataKeys, services } from '@quorate/proto';
-import { type Access, ANY_USER, type Caller, ROOT } from '../../auth/access.ts';
 import type { Denial } from '../../auth/authorize.ts';
 import { CALL_BYTES } from '../../config/memory.ts';
 import type { Allowance } from '../../limits/throttle.ts';
+import { type Access, ANY_USER, type Caller, ROOT } from '../../operation/access.ts';
 import { ObservedCalls } from '../activity/observed-calls.ts';
 import { endIfAbandoned, fail, refuse, replyParts } from '../unary.ts';
 import { Admission, statusOfDenial } from './admission.ts';

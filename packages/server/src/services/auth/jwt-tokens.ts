@@ -6,11 +6,11 @@
  */
 
 import { jwtVerify, SignJWT } from 'jose';
-import { type Caller, NO_PASSWORD_ID } from '../../auth/access.ts';
 import { Semaphore } from '../../concurrency/semaphore.ts';
 import type { JwtOptions } from '../../config/auth.ts';
 import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { type Caller, NO_PASSWORD_ID } from '../../operation/access.ts';
 import type { Identity, TokenProvider } from './tokens.ts';
 
 /** Verified tokens that are remembered, so that a signature is not checked for every request. */

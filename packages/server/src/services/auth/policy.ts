@@ -1,6 +1,7 @@
 /**
- * The access that each method of each service requires. The table is typed by the protocol's descriptors, so
- * a new method does not compile until it has a rule, and `interceptor.ts` serves no path without one.
+ * For each method of each service: the access that it requires, whether it changes anything, and the states
+ * of a member in which it is served. The table is typed by the protocol's descriptors, so a new method does
+ * not compile until it has a rule, and `interceptor.ts` serves no path without one.
  *
  * A rule decodes its request with the decoder that the service uses: both see the same keys in the same
  * bytes.
@@ -10,7 +11,7 @@ import { AlarmRequest_AlarmAction, type Codec, type ErrorCode, services } from '
 import { accessOfStep } from '../../apply/access.ts';
 import type { TxnStep } from '../../apply/operations.ts';
 import { accessOfProcedure } from '../../apply/procedure.ts';
-import { type Access, ANY_USER, type Requirement, ROOT_ONLY, read, write } from '../../auth/access.ts';
+import { type Access, ANY_USER, type Requirement, ROOT_ONLY, read, write } from '../../operation/access.ts';
 import {
   decodeDeleteRangeRequest,
   decodePutRequest,
@@ -21,6 +22,7 @@ import { checkDeleteRange, checkPut, checkRange, checkRangeStream, checkTxn } fr
 import { decodeKeepAliveRequest } from '../lease/keep-alive.ts';
 import { queueKeyOf, queuePrefix, queueRangeEnd } from '../lock/operations.ts';
 import { decodeWatchRequest } from '../watch/watch-request.ts';
+import { hasOnlyRanges, isAlarmList, isLocalList, isLoginForMove, isSerializable } from './request-tests.ts';
 
 export interface Rule {
   /**
@@ -45,12 +47,37 @@ export const MAX_ANONYMOUS_BYTES: number = 16 * 1024;
 /** Served to anybody, whatever credentials come with it. */
 export const PUBLIC = 'public';
 
+/** Whether something holds for a method, or a test of each request if that depends on the request. */
+type Condition = boolean | ((request: Uint8Array) => boolean);
+
+/** The states in which a member refuses most calls. `../state-guard.ts` explains them. */
+interface ServedWhile {
+  /** Default true. The others are false by default. */
+  readonly stale?: boolean;
+  readonly cutOff?: Condition;
+  readonly joining?: Condition;
+  readonly learner?: Condition;
+  readonly following?: Condition;
+}
+
+export interface MethodPolicy {
+  readonly rule: Rule | typeof PUBLIC;
+  /** Whether it changes nothing, so that a read-only console may call it. */
+  readonly onlyReads: Condition;
+  readonly servedWhile: ServedWhile;
+}
+
 type Policy = {
-  readonly [Service in keyof typeof services]: Record<keyof (typeof services)[Service], Rule | typeof PUBLIC>;
+  readonly [Service in keyof typeof services]: Record<keyof (typeof services)[Service], MethodPolicy>;
 };
 
-/** @returns the rule of each method, by its path */
-export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeof PUBLIC> {
+/** For what an operator asks of this very member. A login is not among that, since it needs a quorum. */
+const LOCAL: ServedWhile = { cutOff: true, following: true };
+const ALWAYS: ServedWhile = { ...LOCAL, joining: true, learner: true };
+
+/** @returns the policy of each method, by its path */
+export function methodPolicies(maxTxnOps: number): ReadonlyMap<string, MethodPolicy> {
+  const aboutServer = reads(PUBLIC, LOCAL);
   const lease = services['etcdserverpb.Lease'];
   const auth = services['etcdserverpb.Auth'];
   const lock = services['v3lockpb.Lock'];
@@ -58,117 +85,162 @@ export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeo
   const quorate = services['quoratepb.Quorate'];
   const policy: Policy = {
     'etcdserverpb.KV': {
-      Range: onKeys('read', decodeRangeRequest, checkRange),
-      RangeStream: onKeys('read', decodeRangeRequest, checkRangeStream),
-      Put: onKeys('write', decodePutRequest, checkPut),
-      DeleteRange: onKeys('write', decodeDeleteRangeRequest, checkDeleteRange),
+      Range: reads(onKeys('read', decodeRangeRequest, checkRange), { learner: isSerializable }),
+      RangeStream: reads(onKeys('read', decodeRangeRequest, checkRangeStream)),
+      Put: changes(onKeys('write', decodePutRequest, checkPut)),
+      DeleteRange: changes(onKeys('write', decodeDeleteRangeRequest, checkDeleteRange)),
       // One that turns out to write leaves the second check to the applier: see `callerOf`.
-      Txn: onKeys(
-        'read',
-        (bytes) => decodeTxnRequest(bytes, maxTxnOps),
-        (txn) => checkTxn(txn, maxTxnOps),
+      Txn: readsIf(
+        hasOnlyRanges,
+        onKeys(
+          'read',
+          (bytes) => decodeTxnRequest(bytes, maxTxnOps),
+          (txn) => checkTxn(txn, maxTxnOps),
+        ),
       ),
-      Compact: fixed('confirmed', ROOT_ONLY),
+      Compact: changes(fixed('confirmed', ROOT_ONLY)),
     },
     'etcdserverpb.Watch': {
-      Watch: {
-        kind: 'watch',
-        access(bytes) {
-          const request = decodeWatchRequest(bytes);
-          return request.kind === 'create' ? accessOfWatch(request.key, request.rangeEnd) : null;
+      Watch: reads(
+        {
+          kind: 'watch',
+          access(bytes) {
+            const request = decodeWatchRequest(bytes);
+            return request.kind === 'create' ? accessOfWatch(request.key, request.rangeEnd) : null;
+          },
         },
-      },
+        { stale: false },
+      ),
     },
     'etcdserverpb.Lease': {
-      LeaseGrant: fixed('write', ANY_USER),
-      LeaseRevoke: derived('write', lease.LeaseRevoke, ({ ID }) => [writeLease(ID)]),
-      LeaseKeepAlive: { kind: 'messages', access: (bytes) => [writeLease(decodeKeepAliveRequest(bytes))] },
-      LeaseTimeToLive: derived('read', lease.LeaseTimeToLive, ({ ID, keys }) =>
-        keys ? [{ kind: 'read-lease', id: ID }] : ANY_USER,
+      LeaseGrant: changes(fixed('write', ANY_USER)),
+      LeaseRevoke: changes(derived('write', lease.LeaseRevoke, ({ ID }) => [writeLease(ID)])),
+      LeaseKeepAlive: changes({
+        kind: 'messages',
+        access: (bytes) => [writeLease(decodeKeepAliveRequest(bytes))],
+      }),
+      LeaseTimeToLive: reads(
+        derived('read', lease.LeaseTimeToLive, ({ ID, keys }) =>
+          keys ? [{ kind: 'read-lease', id: ID }] : ANY_USER,
+        ),
       ),
-      LeaseLeases: fixed('local', [{ kind: 'read-all-leases' }]),
+      LeaseLeases: reads(fixed('local', [{ kind: 'read-all-leases' }])),
     },
     'etcdserverpb.Cluster': {
-      MemberList: fixed('read', ANY_USER),
-      MemberAdd: fixed('confirmed', ROOT_ONLY),
-      MemberRemove: fixed('confirmed', ROOT_ONLY),
-      MemberUpdate: fixed('confirmed', ROOT_ONLY),
-      MemberPromote: fixed('confirmed', ROOT_ONLY),
+      MemberList: reads(fixed('read', ANY_USER), { cutOff: isLocalList }),
+      MemberAdd: changes(fixed('confirmed', ROOT_ONLY)),
+      MemberRemove: changes(fixed('confirmed', ROOT_ONLY)),
+      MemberUpdate: changes(fixed('confirmed', ROOT_ONLY)),
+      MemberPromote: changes(fixed('confirmed', ROOT_ONLY)),
     },
     'etcdserverpb.Maintenance': {
-      Status: fixed('local', ANY_USER),
-      Alarm: derived('confirmed', services['etcdserverpb.Maintenance'].Alarm, ({ action }) =>
-        action === AlarmRequest_AlarmAction.GET ? ANY_USER : ROOT_ONLY,
+      Status: reads(fixed('local', ANY_USER), ALWAYS),
+      Alarm: readsIf(
+        isAlarmList,
+        derived('confirmed', services['etcdserverpb.Maintenance'].Alarm, ({ action }) =>
+          action === AlarmRequest_AlarmAction.GET ? ANY_USER : ROOT_ONLY,
+        ),
+        { following: true },
       ),
-      Defragment: fixed('local', ROOT_ONLY),
-      Hash: fixed('read', ROOT_ONLY),
-      HashKV: fixed('read', ROOT_ONLY),
-      Snapshot: fixed('read', ROOT_ONLY),
-      MoveLeader: fixed('confirmed', ROOT_ONLY),
-      Downgrade: fixed('confirmed', ROOT_ONLY),
+      Defragment: changes(fixed('local', ROOT_ONLY), LOCAL),
+      Hash: reads(fixed('read', ROOT_ONLY), LOCAL),
+      HashKV: reads(fixed('read', ROOT_ONLY), LOCAL),
+      Snapshot: reads(fixed('read', ROOT_ONLY), { ...LOCAL, learner: true }),
+      MoveLeader: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
+      Downgrade: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
     },
     'etcdserverpb.Auth': {
-      Authenticate: PUBLIC,
-      AuthStatus: fixed('local', null),
-      AuthEnable: fixed('write', ROOT_ONLY),
-      AuthDisable: fixed('write', ROOT_ONLY),
-      UserGet: derived('read', auth.UserGet, ({ name }) => [{ kind: 'be-user', name }]),
-      UserList: fixed('read', ROOT_ONLY),
-      UserAdd: fixed('write', ROOT_ONLY),
-      UserDelete: fixed('write', ROOT_ONLY),
-      UserChangePassword: fixed('write', ROOT_ONLY),
-      UserGrantRole: fixed('write', ROOT_ONLY),
-      UserRevokeRole: fixed('write', ROOT_ONLY),
-      RoleGet: derived('read', auth.RoleGet, ({ role }) => [{ kind: 'have-role', name: role }]),
-      RoleList: fixed('read', ROOT_ONLY),
-      RoleAdd: fixed('write', ROOT_ONLY),
-      RoleDelete: fixed('write', ROOT_ONLY),
-      RoleGrantPermission: fixed('write', ROOT_ONLY),
-      RoleRevokePermission: fixed('write', ROOT_ONLY),
+      Authenticate: reads(PUBLIC, { following: isLoginForMove }),
+      AuthStatus: reads(fixed('local', null)),
+      AuthEnable: changes(fixed('write', ROOT_ONLY)),
+      AuthDisable: changes(fixed('write', ROOT_ONLY)),
+      UserGet: reads(derived('read', auth.UserGet, ({ name }) => [{ kind: 'be-user', name }])),
+      UserList: reads(fixed('read', ROOT_ONLY)),
+      UserAdd: changes(fixed('write', ROOT_ONLY)),
+      UserDelete: changes(fixed('write', ROOT_ONLY)),
+      UserChangePassword: changes(fixed('write', ROOT_ONLY)),
+      UserGrantRole: changes(fixed('write', ROOT_ONLY)),
+      UserRevokeRole: changes(fixed('write', ROOT_ONLY)),
+      RoleGet: reads(derived('read', auth.RoleGet, ({ role }) => [{ kind: 'have-role', name: role }])),
+      RoleList: reads(fixed('read', ROOT_ONLY)),
+      RoleAdd: changes(fixed('write', ROOT_ONLY)),
+      RoleDelete: changes(fixed('write', ROOT_ONLY)),
+      RoleGrantPermission: changes(fixed('write', ROOT_ONLY)),
+      RoleRevokePermission: changes(fixed('write', ROOT_ONLY)),
     },
-    'quoratepb.Recipes': { Run: derived('write', services['quoratepb.Recipes'].Run, accessOfProcedure) },
+    'quoratepb.Recipes': {
+      Run: changes(derived('write', services['quoratepb.Recipes'].Run, accessOfProcedure)),
+    },
     'v3lockpb.Lock': {
-      Lock: derived('read', lock.Lock, joinQueue),
-      Unlock: derived('write', lock.Unlock, ({ key }) => [write(key)]),
+      Lock: changes(derived('read', lock.Lock, joinQueue)),
+      Unlock: changes(derived('write', lock.Unlock, ({ key }) => [write(key)])),
     },
     'v3electionpb.Election': {
-      Campaign: derived('read', election.Campaign, joinQueue),
-      Proclaim: derived('write', election.Proclaim, ({ leader }) =>
-        leader === undefined ? ANY_USER : [read(leader.key), write(leader.key), writeLease(leader.lease)],
+      Campaign: changes(derived('read', election.Campaign, joinQueue)),
+      Proclaim: changes(
+        derived('write', election.Proclaim, ({ leader }) =>
+          leader === undefined ? ANY_USER : [read(leader.key), write(leader.key), writeLease(leader.lease)],
+        ),
       ),
-      Resign: derived('write', election.Resign, ({ leader }) =>
-        leader === undefined ? ANY_USER : [read(leader.key), write(leader.key)],
+      Resign: changes(
+        derived('write', election.Resign, ({ leader }) =>
+          leader === undefined ? ANY_USER : [read(leader.key), write(leader.key)],
+        ),
       ),
-      Leader: derived('read', election.Leader, readQueue),
-      Observe: derived('read', election.Observe, readQueue),
+      Leader: reads(derived('read', election.Leader, readQueue)),
+      Observe: reads(derived('read', election.Observe, readQueue)),
     },
     'quoratepb.Quorate': {
-      History: derived('read', quorate.History, ({ key }) => [read(key)]),
-      RevisionAt: fixed('read', ANY_USER),
-      Usage: derived('read', quorate.Usage, ({ prefix }) => readPrefix(prefix)),
-      Search: derived('read', quorate.Search, ({ key, rangeEnd }) => [read(key, rangeEnd)]),
-      Top: fixed('read', ROOT_ONLY),
-      QuotaSet: fixed('write', ROOT_ONLY),
-      QuotaDelete: fixed('write', ROOT_ONLY),
-      QuotaList: derived('read', quorate.QuotaList, ({ prefix }) => readPrefix(prefix)),
-      Move: fixed('confirmed', ROOT_ONLY),
-      LimitSet: fixed('write', ROOT_ONLY),
-      LimitList: derived('read', quorate.LimitList, ({ user }) =>
-        user === '' ? ROOT_ONLY : [{ kind: 'be-user', name: user }],
+      History: reads(derived('read', quorate.History, ({ key }) => [read(key)])),
+      RevisionAt: reads(fixed('read', ANY_USER)),
+      Usage: reads(derived('read', quorate.Usage, ({ prefix }) => readPrefix(prefix))),
+      Search: reads(derived('read', quorate.Search, ({ key, rangeEnd }) => [read(key, rangeEnd)])),
+      Top: reads(fixed('read', ROOT_ONLY)),
+      QuotaSet: changes(fixed('write', ROOT_ONLY)),
+      QuotaDelete: changes(fixed('write', ROOT_ONLY)),
+      QuotaList: reads(derived('read', quorate.QuotaList, ({ prefix }) => readPrefix(prefix))),
+      Move: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
+      LimitSet: changes(fixed('write', ROOT_ONLY)),
+      LimitList: reads(
+        derived('read', quorate.LimitList, ({ user }) =>
+          user === '' ? ROOT_ONLY : [{ kind: 'be-user', name: user }],
+        ),
       ),
     },
-    'grpc.health.v1.Health': { Check: PUBLIC, List: PUBLIC, Watch: PUBLIC },
-    'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: PUBLIC },
+    'grpc.health.v1.Health': { Check: aboutServer, List: aboutServer, Watch: aboutServer },
+    'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: aboutServer },
   };
-  const rules = new Map<string, Rule | typeof PUBLIC>();
-  for (const [service, methods] of Object.entries(policy))
-    for (const [method, rule] of Object.entries(methods)) rules.set(`/${service}/${method}`, rule);
-  return rules.set('/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo', PUBLIC);
+  const methods = new Map<string, MethodPolicy>();
+  for (const [service, ofService] of Object.entries(policy))
+    for (const [name, method] of Object.entries(ofService)) methods.set(`/${service}/${name}`, method);
+  return methods.set('/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo', aboutServer);
+}
+
+/** @returns the rule of each method, by its path */
+export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeof PUBLIC> {
+  return new Map(Array.from(methodPolicies(maxTxnOps), ([path, { rule }]) => [path, rule]));
+}
+
+/** @param request null for a stream, of which only `true` holds */
+export function holds(condition: Condition | undefined, request: Uint8Array | null): boolean {
+  return typeof condition === 'function' ? request !== null && condition(request) : condition === true;
 }
 
 /** An empty key stands for the first key there can be (sem-104). */
 export function accessOfWatch(key: Uint8Array, rangeEnd: Uint8Array | undefined): Access {
   return [read(key.length === 0 ? Uint8Array.of(0) : key, rangeEnd)];
+}
+
+function reads(rule: MethodPolicy['rule'], servedWhile: ServedWhile = {}): MethodPolicy {
+  return { rule, onlyReads: true, servedWhile };
+}
+
+function changes(rule: Rule, servedWhile: ServedWhile = {}): MethodPolicy {
+  return { rule, onlyReads: false, servedWhile };
+}
+
+function readsIf(onlyReads: Condition, rule: Rule, servedWhile: ServedWhile = {}): MethodPolicy {
+  return { rule, onlyReads, servedWhile };
 }
 
 function fixed(kind: Rule['kind'], access: Access | null): Rule {

@@ -6,9 +6,9 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { Caller } from '../../auth/access.ts';
 import type { AuthObserver, LoginObserver } from '../../auth/auth-store.ts';
 import type { ServedMember } from '../../member/views.ts';
+import type { Caller } from '../../operation/access.ts';
 import type { TokenProvider } from './tokens.ts';
 
 interface Session {

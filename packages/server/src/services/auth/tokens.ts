@@ -1,5 +1,5 @@
 /** What the two kinds of token, `simple-tokens.ts` and `jwt-tokens.ts`, have in common. */
-import type { Caller } from '../../auth/access.ts';
+import type { Caller } from '../../operation/access.ts';
 
 /** What a valid token says. */
 export interface Identity extends Caller {

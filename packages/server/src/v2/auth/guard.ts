@@ -6,11 +6,11 @@
  */
 
 import { accessOfV2 } from '../../apply/access.ts';
-import { type Access, ANY_USER, type Caller, NO_PASSWORD_ID, ROOT_ONLY } from '../../auth/access.ts';
 import type { User } from '../../auth/auth-store.ts';
 import { authorize } from '../../auth/authorize.ts';
 import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { type Access, ANY_USER, type Caller, NO_PASSWORD_ID, ROOT_ONLY } from '../../operation/access.ts';
 import { unauthorized } from '../errors.ts';
 import { confirmRead, storeOf } from '../member-calls.ts';
 import type { AccountStore } from './account-store.ts';

@@ -1,8 +1,8 @@
 /** Shows v2 requests to `top` and to the audit log, as the calls of v3 are shown. */
 import { unescape as unescapePath } from 'node:querystring';
 import { Status } from '@quorate/grpc-server';
-import { type Access, ROOT_ONLY, read, write } from '../../auth/access.ts';
 import type { Env } from '../../env.ts';
+import { type Access, ROOT_ONLY, read, write } from '../../operation/access.ts';
 import type { ObservedCalls } from '../../services/activity/observed-calls.ts';
 import type { Exchange } from './exchange.ts';
 

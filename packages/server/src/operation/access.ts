@@ -3,7 +3,12 @@
  *
  * `../apply/access.ts` derives it for operations, and `../services/auth/policy.ts` for every method.
  */
-import type { WireRange } from './key-ranges.ts';
+
+/** As on the wire: an empty `rangeEnd` means the one key, a single zero byte means "from `key` on". */
+export interface WireRange {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+}
 
 /** Who makes a request. It travels with the log entry, so that every member reaches the same verdict. */
 export interface Caller {
