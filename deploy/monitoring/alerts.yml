@@ -170,3 +170,11 @@ groups:
         annotations:
           summary: "A step of the backup of {{ $labels.instance }} keeps failing."
           description: Snapshots or retention may be stuck although the log is shipped. The log says what failed.
+
+      - alert: QuorateBackupLostFiles
+        expr: time() - quorate_backup_last_loss_timestamp_seconds{job=~".*(etcd|quorate).*"} < 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: "The storage has lost files of the backup of {{ $labels.instance }}."
+          description: The member takes a new snapshot, but earlier points may be gone. Check that the storage is mounted, and that nothing else deletes there.

@@ -5,7 +5,7 @@
  * The cluster gets a new id; keys, revisions, leases, alarms and users come from the snapshot. Clients may
  * have seen later revisions, so the new cluster skips those (`../../server/src/apply/revision-jump.ts`).
  */
-import { statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import {
   GAPS_TABLE,
@@ -19,14 +19,19 @@ import {
   ALARMS_TABLE,
   Alarms,
   AuthStore,
+  addAncestor,
   BOOTSTRAP_TERM,
   encodeAlarmKey,
   followingRow,
   MOVE_TABLE,
+  SPOOL_FOLDER,
   STORE_FOLDER,
+  STREAM_NAME,
+  STREAM_NAME_FILE,
   StateHash,
 } from '@quorate/server/internal';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
+import { clusterIdOf } from './copy.ts';
 import { copyState } from './copy-state.ts';
 import { badSource, OfflineError } from './errors.ts';
 import { checkTrailer, digestOf, withEtcdDatabase } from './etcd-format/etcd-database.ts';
@@ -116,11 +121,13 @@ async function restoreStore(options: RestoreOptions): Promise<Restored> {
     stateHash.reload(store);
     // The state hash covers leases and users too, but only samples large values.
     const origin = [store.appliedIndex, `${stateHash.now.hash}`, (await hashKv(store, 0)).hash];
-    const cluster = await planCluster(options, [...origin, `${options.bumpRevision}`]);
+    const ancestor = formerClusterId(source);
+    const cluster = await planCluster(options, [...origin, `${ancestor}`, `${options.bumpRevision}`]);
     const { revision, compactRevision } = await makeFolder(options, cluster, {
       sizeBytes: store.sizes().totalBytes,
       async fill(builder): Promise<SnapshotInfo> {
         await copyState(store, builder);
+        if (ancestor !== null) addAncestor(builder, ancestor);
         // As from a snapshot file. Without CORRUPT, disputed data would pass for sound.
         for (const alarm of new Alarms(store).list())
           builder.putMeta(ALARMS_TABLE, encodeAlarmKey(alarm), new Uint8Array(0));
@@ -132,6 +139,17 @@ async function restoreStore(options: RestoreOptions): Promise<Restored> {
     const { clusterId, memberId } = cluster;
     return { clusterId, memberId, revision, compactRevision, authEnabled: new AuthStore(store).isEnabled };
   });
+}
+
+/** The log has the id. The name of the folder's backup begins with it, and outlasts a lost log. */
+function formerClusterId(dataDirectory: string): bigint | null {
+  try {
+    return clusterIdOf({ dataDirectory, walDirectory: null });
+  } catch {
+    const path = `${dataDirectory}/${SPOOL_FOLDER}/${STREAM_NAME_FILE}`;
+    const stream = statOrNull(path) === null ? '' : readFileSync(path, 'utf8');
+    return STREAM_NAME.test(stream) ? BigInt(`0x${stream.split('-')[0]}`) : null;
+  }
 }
 
 type Bump = Pick<RestoreOptions, 'bumpRevision' | 'markCompacted'>;

@@ -66,7 +66,7 @@ function withTrailer(file: Uint8Array): Buffer {
 /** The store's image as a file. */
 async function imageOf(source: Store): Promise<Buffer> {
   const opened = (await promisify(source.openSnapshot.bind(source))())!;
-  const chunks = [...encodeFile(opened, runToEnd(measureFile(opened)))];
+  const chunks = [...encodeFile(opened, 1n, runToEnd(measureFile(opened, 1n)))];
   opened.close();
   return Buffer.concat(chunks.filter((chunk) => chunk !== undefined));
 }

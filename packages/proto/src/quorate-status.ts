@@ -15,6 +15,8 @@ export interface OwnStatus {
   build: string;
   /** `ok`, or the end of a sentence that begins with "The backup". It is empty if the backup is off. */
   backup: string;
+  /** The ids of the clusters that this one was restored from, in hexadecimal and separated by commas. */
+  ancestors: string;
 }
 
 export type QuorateStatus = StatusResponse & OwnStatus;
@@ -23,6 +25,7 @@ export type QuorateStatus = StatusResponse & OwnStatus;
 const FIELDS: ReadonlyMap<number, keyof OwnStatus> = new Map([
   [(1001 << 3) | 2, 'build'],
   [(1002 << 3) | 2, 'backup'],
+  [(1003 << 3) | 2, 'ancestors'],
 ]);
 
 /** @param status an encoded `StatusResponse` */
@@ -40,7 +43,7 @@ export function appendOwnStatus(status: Uint8Array, own: OwnStatus): Uint8Array 
 }
 
 function decode(bytes: Uint8Array): QuorateStatus {
-  const status = { ...StatusResponse.decode(bytes), build: '', backup: '' };
+  const status = { ...StatusResponse.decode(bytes), build: '', backup: '', ancestors: '' };
   for (const reader = new WireReader(bytes); reader.more;) {
     const tag = reader.tag(StatusResponse.typeName);
     const name = FIELDS.get(tag);

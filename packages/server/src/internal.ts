@@ -3,7 +3,9 @@
 export { ALARMS_TABLE, Alarms, encodeAlarmKey } from './apply/alarms.ts';
 export { Applier } from './apply/applier.ts';
 export { ApplyLoop } from './apply/apply-loop.ts';
+export { timeOfEntry } from './apply/entry-codec.ts';
 export type { Operation } from './apply/operations.ts';
+export { readTime } from './apply/stamp.ts';
 export type { ReplicatedState } from './apply/state.ts';
 export { StateHash } from './apply/state-hash.ts';
 export { AuthStore } from './auth/auth-store.ts';
@@ -12,6 +14,7 @@ export {
   chainFrom,
   listStream,
   listStreams,
+  type Segment,
   STREAM_NAME,
   type Stream,
   totalBytes,
@@ -19,6 +22,7 @@ export {
 export { undecryptable, withCipher } from './backup/encryption.ts';
 export { beforeFork, findFork, isSameEntry, readableEntries } from './backup/fork.ts';
 export { BackupFileError, type Point, readChunks, readSegment } from './backup/format.ts';
+export { STREAM_NAME_FILE } from './backup/open-stream.ts';
 export { storageOpener } from './backup/start.ts';
 export type { BackupStorage } from './backup/storage.ts';
 export { namingUnreadable, UnreadableFileError } from './backup/unreadable.ts';
@@ -37,6 +41,7 @@ export {
   FILES_OF_OPENING,
   openDataFolder,
   RESTORE_MARKER,
+  SPOOL_FOLDER,
   STORE_FOLDER,
   walDirectoryOf,
   writeFormat,
@@ -46,6 +51,7 @@ export { completion, isMemoryRefusal } from './errors.ts';
 export { NO_FAILPOINTS } from './failures/failpoints.ts';
 export { LEASES_TABLE } from './lease/lease.ts';
 export { Lessor } from './lease/lessor.ts';
+export { ANCESTORS_TABLE, addAncestor } from './membership/ancestors.ts';
 export { decodeId, formatId } from './membership/ids.ts';
 export { Members, unstartedMember, writeInitialMembers } from './membership/members.ts';
 export { nodeEnv } from './node/env.ts';

@@ -23,6 +23,8 @@ import { hasLog } from './member/recovery.ts';
 import { startMember } from './member/start-member.ts';
 import { defragmentAtStartup } from './member/startup-defragment.ts';
 import type { World } from './member/world.ts';
+import { ancestorsOf } from './membership/ancestors.ts';
+import { formatId } from './membership/ids.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
 import { CpuLimitMonitor } from './node/cpu-limit.ts';
 import { hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
@@ -94,7 +96,11 @@ async function serve(
         ? new SimpleTokens(member, simpleTokenTtlMs)
         : new (await import('./services/auth/jwt-tokens.ts')).JwtTokens(member, jwt);
     const services = createServices(member, {
-      ownStatus: () => ({ build: world.build ?? '', backup: backup?.state() ?? '' }),
+      ownStatus: () => ({
+        build: world.build ?? '',
+        backup: backup?.state() ?? '',
+        ancestors: ancestorsOf(member.store).map(formatId).join(),
+      }),
       tokens,
       hasher: bcryptHasher(bcryptCost),
       clientCertAuth: config.clientCertAuth,

@@ -161,6 +161,11 @@ export const offlineCommands: readonly (Command | CommandGroup)[] = [
           ...backupSource,
           'dry-run': { type: 'bool', default: 'false', help: 'Show the preview only' },
           yes: { type: 'bool', default: 'false', help: 'Write without asking' },
+          'other-cluster': {
+            type: 'bool',
+            default: 'false',
+            help: "Accept a backup that is not of this cluster's past",
+          },
         },
         load: async () => (await import('../commands/restore-keys.ts')).restoreKeys,
       },

@@ -1,12 +1,14 @@
 /** backup restore-keys: puts a prefix of the running cluster back to a point of a backup, by new writes. */
-import { type Client, compare, op, prefix } from '@quorate/client/core';
-import { type KeyValue, limits } from '@quorate/proto';
+import { type Client, ClientError, compare, op, prefix } from '@quorate/client/core';
+import type { PastKeys } from '@quorate/offline';
+import { type KeyValue, limits, QuorateStatusMethod } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { readLine } from '../io/stdin.ts';
 import { countOf, displayLine } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
+import { hex } from '../text/go-values.ts';
 import { encodeRaw } from '../text/raw-text.ts';
 import { pointOf, sourceOf } from './backup.ts';
 import { byKey, listChange } from './diff.ts';
@@ -41,14 +43,62 @@ export const restoreKeys: Run = async (context, line) => {
         differences(rangeKeys(client, { key, rangeEnd: end, revision }), past.keys(key, end));
       const count = await preview(context, changes());
       const point = `revision ${past.revision} of ${new Date(past.timeMs).toISOString()}`;
-      context.io.stderr(`${countOf(count, 'key')} to put back to ${point}.\n`);
+      const { isOwn, description } = await originOf(client, past, key, end);
+      context.io.stderr(
+        `${countOf(count, 'key')} to put back to ${point}.\nThe backup is of ${description}.\n`,
+      );
       if (count === 0 || flags.bool('dry-run')) return;
+      if (!isOwn && !flags.bool('other-cluster')) {
+        const advice = 'check --from and --endpoints, or give --other-cluster to take its keys all the same';
+        throw new CommandError(
+          ExitCode.ERROR,
+          `nothing was written, because the backup is not of this cluster; ${advice}`,
+        );
+      }
       if (!flags.bool('yes')) await confirm(context);
       await write(client, changes());
       context.io.stderr(`Restored ${countOf(count, 'key')}.\n`);
     }),
   );
 };
+
+/** Whether the backup is of the running cluster's past, and the words for where it is from. */
+async function originOf(
+  client: Client,
+  past: PastKeys,
+  key: Uint8Array,
+  end: Uint8Array,
+): Promise<{ isOwn: boolean; description: string }> {
+  const { header, ancestors } = await client.call(QuorateStatusMethod, {}, 'read');
+  const [own, source] = [hex(header!.clusterId), hex(past.sourceClusterId)];
+  if (ancestors.split(',').includes(source))
+    return { isOwn: true, description: `cluster ${source}, from which this cluster (${own}) was restored` };
+  if (source !== own) return { isOwn: false, description: `another cluster: ${source}, and not ${own}` };
+  return (await contradicts(client, past, key, end))
+    ? { isOwn: false, description: `another cluster with the same id, ${own}: its history differs` }
+    : { isOwn: true, description: `this cluster, ${own}` };
+}
+
+/** Clusters that were started with the same flags have the same id, so their history must tell them apart. */
+async function contradicts(
+  client: Client,
+  past: PastKeys,
+  key: Uint8Array,
+  end: Uint8Array,
+): Promise<boolean> {
+  const own = rangeKeys(client, { key, rangeEnd: end, revision: BigInt(past.revision) });
+  try {
+    return !(await differences(own, past.keys(key, end)).next()).done;
+  } catch (error) {
+    const code = error instanceof ClientError ? error.code : null;
+    if (code !== 'COMPACTED' && code !== 'FUTURE_REVISION') throw error;
+    if (code === 'FUTURE_REVISION') return true;
+  }
+  // After a compaction, the keys that have not changed since are all that is left of that revision.
+  for await (const { now } of differences(rangeKeys(client, { key, rangeEnd: end }), past.keys(key, end)))
+    if (now !== null && now.modRevision <= past.revision) return true;
+  return false;
+}
 
 /** Such a key belongs to a running program, as a lock or a registration does, or was meant to expire. */
 const isLeased = ({ now, past }: Difference): boolean => Boolean(now?.lease || past?.lease);

@@ -89,6 +89,10 @@ test.each([
     { metrics: { 'quorate_tls_expiry_timestamp_seconds{scope="peer"}': NOW_SEC - 1 } },
   ],
   [/^backups warning The backup of a lags by 40 s\./, { status: { backup: 'lags by 40 s' } }],
+  [
+    /^backups warning The storage lost files of the backup of a,/,
+    { metrics: { quorate_backup_last_loss_timestamp_seconds: NOW_SEC - 60 } },
+  ],
   [/^ports warning All data .* http:\/\/a:2380/, { urls: { peerUrls: ['http://a:2380'] } }],
 ])('it finds %s', (pattern, first) => {
   expect(findings(first)).toEqual([expect.stringMatching(pattern)]);

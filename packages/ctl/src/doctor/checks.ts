@@ -201,7 +201,7 @@ const certificates: Check = function* (up, { nowMs }) {
   }
 };
 
-const backups: Check = function* (up) {
+const backups: Check = function* (up, { nowMs }) {
   if (up.some(({ status }) => status.build === '')) {
     yield ['note', 'These members do not report backups.', 'Make sure that `snapshot save` runs regularly.'];
     return;
@@ -216,6 +216,15 @@ const backups: Check = function* (up) {
       `The backup of ${name} ${status.backup}.`,
       "Look for 'a step of the backup failed' in its log.",
     ];
+  for (const one of writing) {
+    const lossMs = 1000 * (metric(one, 'quorate_backup_last_loss_timestamp_seconds') ?? 0);
+    if (nowMs - lossMs < DAY_MS)
+      yield [
+        'warning',
+        `The storage lost files of the backup of ${one.name}, which noticed at ${new Date(lossMs).toISOString()}.`,
+        'Check that it is mounted, and that nothing else deletes there. `backup list` shows what is left.',
+      ];
+  }
 };
 
 const isLocal = (url: string): boolean =>

@@ -2,30 +2,31 @@
 
 import type { BackupStorage } from '@quorate/server/internal';
 import {
-  BackupFileError,
   beforeFork,
   type Chain,
   chainFrom,
   findFork,
   isSameEntry,
   readableEntries,
-  readSegment,
   type Stream,
 } from '@quorate/server/internal';
 import { OfflineError } from '../errors.ts';
 import { rangesOf } from './inspect.ts';
+import { placeOfTime } from './time.ts';
 
 export type RestoreTarget =
   | { readonly kind: 'latest' }
   /** The last moment at which the store had this revision. */
   | { readonly kind: 'revision'; readonly revision: number }
-  /** Everything applied up to and including this millisecond since 1970. */
+  /** Everything written up to and including this millisecond since 1970. */
   | { readonly kind: 'time'; readonly timeMs: number };
 
 /** Replay stops before the first entry that would exceed either bound. */
 export interface ReplayLimit {
   readonly index: number;
   readonly revision: number;
+  /** Set if only the replay can show whether the state is as old as it has to be: at most this new. */
+  readonly timeMs?: number;
 }
 
 export interface RestorePlan {
@@ -37,8 +38,6 @@ export interface RestorePlan {
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 /** A stream that is behind another although it was written this much later may hold a different history. */
 const MAX_FOLLOWER_DELAY_MS = 60_000;
-/** A snapshot is dated once it is open, which may be after the entries that follow it. */
-const MAX_SNAPSHOT_DELAY_MS = 10_000;
 
 /**
  * @param ignoresForks whether to go past the point from which a stream had two writers
@@ -88,10 +87,17 @@ async function planWithin(
     if (passing.length > 0) return { limit: { index: NO_LIMIT, revision }, chains: passing };
     index = furthest(covering);
   } else if (target.kind === 'time') {
-    index = await indexAt(storage, all, target.timeMs, warn);
+    const place = await placeOfTime(storage, streams, target.timeMs, warn);
+    index = place.index;
     // If the next entry is in no chain, nobody knows whether it came before the target.
     const continues = all.some(({ snapshot, end }) => snapshot.index <= index && index < end.index);
-    if (!continues && index < lastIndex) index = -1;
+    if (!continues && index < lastIndex) {
+      // A snapshot that was taken later is still right, unless a key was written in between.
+      const next = all.findLast(({ snapshot }) => snapshot.index > place.index)?.snapshot.index ?? NO_LIMIT;
+      if (next >= place.laterIndex) throw notCovered(streams);
+      const chains = all.filter(({ snapshot }) => snapshot.index === next);
+      return { limit: { index: next, revision, timeMs: target.timeMs }, chains };
+    }
   } else if (index >= 0 && index < lastIndex) {
     const reached = all.find(({ end }) => end.index === index)!.end.revision;
     throw new OfflineError(
@@ -152,93 +158,7 @@ async function haveParted(storage: BackupStorage, streams: readonly Stream[]): P
   return false;
 }
 
-/**
- * The last entry that any member had applied at `timeMs`, since some may have been cut off; -1 if unknown.
- */
-async function indexAt(
-  storage: BackupStorage,
-  newestFirst: readonly Chain[],
-  timeMs: number,
-  warn: (message: string) => void,
-): Promise<number> {
-  const seen = new Set<Stream>();
-  const failures: BackupFileError[] = [];
-  const absent: string[] = [];
-  let hasWitness = false;
-  let index = -1;
-  for (const chain of newestFirst) {
-    if (chain.snapshot.timeMs > timeMs || seen.has(chain.stream)) continue;
-    seen.add(chain.stream);
-    const { stream } = chain;
-    try {
-      const found = await indexInChain(storage, chain, timeMs);
-      index = Math.max(index, found.index);
-      if (found.wasAbsent) absent.push(stream.name);
-      else hasWitness ||= found.index < chain.end.index;
-      if (found.isDoubtful || hasDoubtfulTimes(chain, timeMs)) {
-        warn(
-          `${stream.name} has times out of order around the target, from a clock that was set back or a ` +
-            'restart with a backlog: check the result, or use --to-revision',
-        );
-      }
-    } catch (error) {
-      if (!(error instanceof BackupFileError)) throw error;
-      failures.push(error);
-    }
-  }
-  if (index < 0 && failures[0] !== undefined) throw failures[0];
-  for (const { message } of failures) warn(`${message}; using the times that other members recorded`);
-  if (absent.length > 0 && !hasWitness) {
-    warn(
-      `the member of ${absent.join(' and ')} was down or had no leader around the target, so earlier ` +
-        'writes may be left out: check the result, or use --to-revision',
-    );
-  }
-  return index;
-}
-
-/**
- * `isDoubtful` judges by the marks that were read. `wasAbsent` says that the member was absent at some time
- * between the last mark up to `timeMs` and the next.
- */
-async function indexInChain(
-  storage: BackupStorage,
-  { segments, snapshot }: Chain,
-  timeMs: number,
-): Promise<{ index: number; isDoubtful: boolean; wasAbsent: boolean }> {
-  const firstLater = segments.findIndex((segment) => segment.timeMs > timeMs);
-  let isDoubtful = false;
-  let index = -1;
-  let nextIndex = NO_LIMIT;
-  let lastAbsence = -1;
-  for (const segment of segments.slice(0, firstLater < 0 ? undefined : firstLater + 1).reverse()) {
-    const { marks, absences } = await readSegment(storage, segment);
-    isDoubtful ||= fallsTo(marks, timeMs);
-    const later = marks.findIndex((mark) => mark.timeMs > timeMs);
-    nextIndex = marks[later]?.index ?? nextIndex;
-    lastAbsence = Math.max(lastAbsence, absences.findLast((after) => after < nextIndex) ?? -1);
-    index = marks[(later < 0 ? marks.length : later) - 1]?.index ?? -1;
-    if (index >= 0) break;
-  }
-  index = Math.max(index, snapshot.index);
-  return { index, isDoubtful, wasAbsent: lastAbsence >= index };
-}
-
-/** Judges by the names of the files. */
-function hasDoubtfulTimes({ stream, snapshot, segments }: Chain, timeMs: number): boolean {
-  const passedBefore = stream.segments.some((each) => each.index < snapshot.index && each.timeMs > timeMs);
-  const later = segments.filter(({ index }) => index > snapshot.index);
-  return passedBefore || fallsTo([{ timeMs: snapshot.timeMs - MAX_SNAPSHOT_DELAY_MS }, ...later], timeMs);
-}
-
-/** Whether the clock went back to `timeMs` or before. It may then have shown that time twice. */
-function fallsTo(points: readonly { readonly timeMs: number }[], timeMs: number): boolean {
-  return points.some(
-    (point, at) => at > 0 && point.timeMs <= timeMs && point.timeMs < points[at - 1]!.timeMs,
-  );
-}
-
-function notCovered(streams: readonly Stream[]): OfflineError {
+export function notCovered(streams: readonly Stream[]): OfflineError {
   const ranges = streams.flatMap(rangesOf).map(({ from, to }) => {
     const [fromTime, toTime] = [from, to].map(({ timeMs }) => new Date(timeMs).toISOString());
     return `revisions ${from.revision} to ${to.revision} (${fromTime} to ${toTime})`;

@@ -11,7 +11,7 @@ import type { BackupSource } from './source.ts';
 
 export type PastKeysOptions = BackupSource & Pick<BackupRestoreOptions, 'target' | 'warn' | 'onProgress'>;
 
-export interface PastKeys extends Pick<RestoredBackup, 'stream' | 'revision' | 'timeMs'> {
+export interface PastKeys extends Pick<RestoredBackup, 'stream' | 'sourceClusterId' | 'revision' | 'timeMs'> {
   /** The keys from `key` up to `end`, in order. An `end` of one zero byte stands for no end. */
   keys(key: Uint8Array, end: Uint8Array): AsyncGenerator<KeyValue, void, void>;
 }

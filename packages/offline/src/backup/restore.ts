@@ -7,11 +7,13 @@ import { mapSizeFor, type SnapshotInfo, type StoreBuilder } from '@quorate/mvcc'
 import type { BackupStorage, InitialCluster } from '@quorate/server/internal';
 import {
   Alarms,
+  addAncestor,
   BackupFileError,
   type Chain,
   chainFrom,
   dataDirectoryOf,
   type Point,
+  readTime,
   STORE_FOLDER,
   type Stream,
   totalBytes,
@@ -23,7 +25,7 @@ import { OfflineError } from '../errors.ts';
 import { OFFLINE_ENV } from '../files.ts';
 import { makeFolder } from '../new-folder.ts';
 import { bumped, checkBump, type RestoreOptions } from '../restore.ts';
-import { planRestore, type ReplayLimit, type RestoreTarget } from './plan.ts';
+import { notCovered, planRestore, type ReplayLimit, type RestoreTarget } from './plan.ts';
 import { ReplayStore, replayChain } from './replay.ts';
 import { type BackupSource, openSource } from './source.ts';
 
@@ -46,7 +48,9 @@ export interface RestoredBackup {
   readonly revision: number;
   /** The stream that was used. */
   readonly stream: string;
-  /** The last recorded time at or before the restored state, in milliseconds since 1970. */
+  /** The id of the cluster that wrote it. */
+  readonly sourceClusterId: bigint;
+  /** When the restored revision was written, in milliseconds since 1970. */
   readonly timeMs: number;
 }
 
@@ -121,6 +125,8 @@ async function restoreChain(
   const { segments } = chain;
   const last = segments.findIndex(({ index, revision }) => index >= limit.index || revision > limit.revision);
   const sizeBytes = chain.snapshot.bytes + totalBytes(last < 0 ? segments : segments.slice(0, last + 1));
+  const stream = chain.stream.name;
+  const sourceClusterId = BigInt(`0x${stream.split('-')[0]}`);
   let replayed = { timeMs: 0, hash: 0n };
   const fill = async (builder: StoreBuilder): Promise<SnapshotInfo> => {
     const { monotonicMs, afterPoll } = OFFLINE_ENV;
@@ -141,8 +147,17 @@ async function restoreChain(
             `${store.revision}: look for it in a stream from before that`,
         );
       }
+      const stamp = store.annotationFrom(store.revision)?.annotation;
+      const writtenMs = stamp?.length ? readTime(stamp, 0) : null;
+      if (limit.timeMs !== undefined) {
+        if (writtenMs === null || writtenMs > limit.timeMs) throw notCovered([chain.stream]);
+        const takenAt = new Date(chain.snapshot.timeMs).toISOString();
+        options.warn(`the keys are those of the target, but leases and users are those of ${takenAt}`);
+      }
+      replayed = { ...replayed, timeMs: writtenMs ?? replayed.timeMs };
       if (new Alarms(store).corrupt) options.warn('the cluster had a CORRUPT alarm at that point');
       await copyState(store, builder);
+      addAncestor(builder, sourceClusterId);
       // Indexes continue from the old log, because leases are identified by the index of their grant.
       const appliedIndex = Math.max(store.appliedIndex, cluster.members.length);
       return { appliedIndex, appliedTerm: store.appliedTerm, ...bumped(builder, store, options) };
@@ -154,5 +169,5 @@ async function restoreChain(
   const clusterId = (): bigint => mixedId(cluster.clusterId, [replayed.hash]);
   const { revision } = await makeFolder(options, cluster, { sizeBytes, fill, clusterId });
   const { memberId } = cluster;
-  return { clusterId: clusterId(), memberId, revision, stream: chain.stream.name, timeMs: replayed.timeMs };
+  return { clusterId: clusterId(), memberId, revision, stream, sourceClusterId, timeMs: replayed.timeMs };
 }

@@ -11,6 +11,7 @@ import { GAPS_TABLE, type StoreBuilder } from '@quorate/mvcc';
 import { DecodeError, type MoveRow, Role, User, WireError } from '@quorate/proto';
 import {
   ALARMS_TABLE,
+  ANCESTORS_TABLE,
   alarmFromRow,
   Bucket,
   copyLimits,
@@ -28,6 +29,7 @@ import { badSource, OfflineError } from '../errors.ts';
 import { statOrNull } from '../files.ts';
 
 const TRAILER_BYTES = 32;
+const ID_BYTES = 8;
 const SECTOR_BYTES = 512;
 const READ_BYTES = 256 * 1024;
 /** Pages are read once and in order. A larger cache would only keep them until a full collection. */
@@ -116,6 +118,7 @@ export class EtcdDatabase {
     };
     table(Bucket.lease, LEASES_TABLE, leaseFromRow);
     table(Bucket.alarm, ALARMS_TABLE, alarmFromRow);
+    table(ANCESTORS_TABLE, ANCESTORS_TABLE, (row) => (row.key.length === ID_BYTES ? row : null));
     for (const { key, value } of this.file.bucket(Bucket.revisionGaps)?.entries() ?? []) {
       // An open gap is left out, since etcd may have used its revisions meanwhile.
       if (value.length > 0) builder.putMeta(GAPS_TABLE, key, value);

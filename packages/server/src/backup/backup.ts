@@ -1,8 +1,10 @@
 /**
- * The continuous backup of one member. Two loops run side by side, so a snapshot never delays the log:
+ * The continuous backup of one member. Its loops run side by side, so a snapshot never delays the log:
  *
  *     log ──── log-shipper.ts ─────────────────────────▶ segments ──┐
  *     store ── snapshot-spool.ts, when retention.ts says ▶ snapshots ┴─▶ storage
+ *
+ * A third loop notices when the storage has lost the backup.
  *
  * Members do not coordinate: each writes a stream of its own, whatever its role. A failing storage is retried
  * and reported, and never stops the member. `@quorate/offline` reads what is written here.
@@ -14,6 +16,8 @@ import type { LoggedMember } from '../member/views.ts';
 import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
 import {
+  type Chain,
+  chainFrom,
   listStream,
   type Segment,
   SNAPSHOT_NAMES,
@@ -23,7 +27,7 @@ import {
   totalBytes,
 } from './catalog.ts';
 import { findFork, readableEntries } from './fork.ts';
-import { BackupFileError, FileBuilder, readRecords } from './format.ts';
+import { BackupFileError, FileBuilder, readChecked, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
 import type { Stretch } from './older-log.ts';
 import { agreesWithLog, newStream, type OpenStream, openStream, type Spool } from './open-stream.ts';
@@ -38,9 +42,13 @@ import {
 import { drainSpool, spoolSnapshot } from './snapshot-spool.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tasks } from './tasks.ts';
-import { namingLastinglyUnreadable } from './unreadable.ts';
+import { isUndelivered, namingLastinglyUnreadable } from './unreadable.ts';
 
 const MAINTENANCE_INTERVAL_MS = 5 * 60_000;
+/** How often the newest snapshot's last file is read, which has a few bytes. */
+const PROBE_INTERVAL_MS = 5_000;
+/** How often all that a restore of the present needs is read. */
+const READ_BACK_INTERVAL_MS = 24 * 60 * 60_000;
 /** A failed attempt may have read the whole store. */
 const MAINTENANCE_RETRY_MS = 60_000;
 /** A sound backup is less than a second behind. */
@@ -84,6 +92,9 @@ export class Backup implements MetricsSource {
   #bytesSinceListing = 0;
   /** When the newest snapshot was first listed, by the monotonic clock. */
   #newestSinceMs = 0;
+  #readBackMs: number;
+  /** When files that a restore of the present needs were last found missing or damaged, or 0. */
+  #lastLossMs = 0;
 
   /** Starts at once. The member must have been started with `maxLogBacklogBytes`. */
   constructor(member: LoggedMember, options: BackupOptions) {
@@ -94,6 +105,7 @@ export class Backup implements MetricsSource {
     this.#tasks = new Tasks(member, this.#abort.signal);
     this.#readBack = new ReadBack(this.#storage, this.#tasks, () => member.env.monotonicMs());
     this.#shipper = new LogShipper(member, this.#storage, this.#tasks);
+    this.#readBackMs = member.env.monotonicMs();
     this.#shipping = this.#run().catch((error) => this.#onLoopEnded(error));
     void member.stopped.then(() => this.#abort.abort());
   }
@@ -117,6 +129,7 @@ export class Backup implements MetricsSource {
     sink.value('quorate_backup_lag_seconds', this.#shipper.lagMs / 1000);
     sink.value('quorate_backup_has_snapshot', Number(this.#hasSnapshot));
     sink.value('quorate_backup_failures_total', this.#tasks.failures);
+    sink.value('quorate_backup_last_loss_timestamp_seconds', this.#lastLossMs / 1000);
     sink.value('quorate_backup_size_bytes', this.#listedBytes + this.#bytesSinceListing);
   }
 
@@ -149,7 +162,35 @@ export class Backup implements MetricsSource {
       },
     });
     this.#maintaining = this.#maintainForever(open).catch((error) => this.#onLoopEnded(error));
+    this.#probeForever().catch((error) => this.#onLoopEnded(error));
     await shipping;
+  }
+
+  /** Uploads succeed in a folder or bucket that was emptied, so only a read shows that. */
+  async #probeForever(): Promise<never> {
+    for (;;) {
+      await this.#tasks.sleep(PROBE_INTERVAL_MS);
+      const path = this.#hasSnapshot ? this.#newestSnapshot!.path : null;
+      // A storage that fails is reported by the other loops, and has not shown that anything is lost.
+      const isGone = path !== null && (await this.#isGone(path).catch(() => false));
+      if (!isGone || path !== this.#newestSnapshot?.path) continue;
+      this.#newestSnapshot = null;
+      this.#onLoss(`${path} is missing`);
+      this.#requestMaintenance();
+    }
+  }
+
+  /** In an outage, a network mount may find no file and yet list it. */
+  async #isGone(path: string): Promise<boolean> {
+    if ((await this.#storage.get(path)) !== null) return false;
+    const { snapshots } = await listStream(this.#storage, this.#shipper.stream, SNAPSHOT_NAMES);
+    return snapshots.every((snapshot) => snapshot.path !== path);
+  }
+
+  #onLoss(cause: string): void {
+    this.#lastLossMs = this.#member.env.wallMs();
+    this.#tasks.failures++;
+    this.#member.log('error', 'the storage has lost files of the backup; taking a new snapshot', { cause });
   }
 
   /** Storage errors are retried, so anything but cancellation is a bug. */
@@ -219,7 +260,7 @@ export class Backup implements MetricsSource {
     if (!this.#hasSnapshot) await this.#saveBrokenIndex(open);
     await this.#uploadSnapshot(open);
     const { shippedIndex } = this.#shipper;
-    const stream = await this.#list(open);
+    const stream = await this.#listAndCheck(open);
     const isDue =
       this.#isReplacementDue || needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs());
     if (this.#hasSnapshot && !isDue) return this.#tidy(open, stream);
@@ -233,6 +274,40 @@ export class Backup implements MetricsSource {
     const withSnapshot = await this.#list(open);
     this.#member.log('info', 'backed up a snapshot', { file: withSnapshot.snapshots.at(-1)?.path });
     await this.#tidy(open, withSnapshot);
+  }
+
+  /** Also finds out whether the newest snapshot and the log after it still lead to the present. */
+  async #listAndCheck(open: OpenStream): Promise<Stream> {
+    const { shippedIndex } = this.#shipper;
+    const known = this.#hasSnapshot ? this.#newestSnapshot : null;
+    const stream = await this.#list(open);
+    // What is remembered of the older log has probably gone with the snapshots.
+    if (stream.snapshots.length === 0) open.older.forget();
+    const newest = stream.snapshots.at(-1);
+    const chain = newest?.hasAllParts ? chainFrom(stream, newest) : null;
+    if (chain === null || chain.end.index < shippedIndex) {
+      if (known !== null) this.#onLoss(`${known.path} no longer leads to entry ${shippedIndex}`);
+      if (chain !== null) this.#requireSnapshot(shippedIndex);
+    } else if (this.#member.env.monotonicMs() - this.#readBackMs >= READ_BACK_INTERVAL_MS) {
+      await this.#readChain(chain);
+      this.#readBackMs = this.#member.env.monotonicMs();
+    }
+    return stream;
+  }
+
+  async #readChain({ snapshot, segments }: Chain): Promise<void> {
+    try {
+      for (const path of [snapshot.path, ...snapshot.partPaths, ...segments.map(({ path }) => path)]) {
+        this.#tasks.checkCancelled();
+        await readChecked(this.#storage, path);
+      }
+    } catch (error) {
+      if (!(error instanceof BackupFileError)) throw error;
+      // If not even the first file is delivered, the storage has an outage.
+      if (isUndelivered(error) && error.path === snapshot.path) return;
+      this.#onLoss(error.message);
+      this.#isReplacementDue = true;
+    }
   }
 
   /** A failure must not hold up maintenance, which may be what makes room on the disk. */

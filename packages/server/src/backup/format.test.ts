@@ -20,7 +20,7 @@ test('the encoding is stable', async () => {
   expect(file.toString('base64')).toMatchInlineSnapshot(
     `"UUJLAQMBAAAAAAAAAAACAAAAAmFiAgAAAAAAAAADAAABAAAAAAH//////////4qmTDs="`,
   );
-  expect(await read(file)).toEqual({ entries: [entry], marks: [mark], followsGap: true, absences: [] });
+  expect(await read(file)).toEqual({ entries: [entry], marks: [mark], followsGap: true });
 });
 
 test('any changed byte, truncation or renaming is detected', async () => {

@@ -6,7 +6,7 @@
  *     mark       02 | revision (8) | time (8) | state hash (8)     the state after the preceding entry
  *     gap        03                                                entries before this file were skipped
  *     chunk      04 | length (4) | data                            see mvcc's SNAPSHOT-FORMAT.md
- *     absence    05                                                the member was down or had no leader
+ *     absence    05                                                only in older files, and ignored
  *
  * The checksum covers the path, so a renamed file counts as damaged and names can be trusted once it holds.
  */
@@ -48,8 +48,6 @@ export interface SegmentContent {
   readonly marks: readonly Mark[];
   /** The member never had the entries just before this segment, or no longer had them. */
   readonly followsGap: boolean;
-  /** The entries after which the member was absent. The next may be much older than their mark says. */
-  readonly absences: readonly number[];
 }
 
 export class BackupFileError extends Error {
@@ -95,10 +93,6 @@ export class FileBuilder {
 
   gap(): void {
     this.records(Uint8Array.of(GAP));
-  }
-
-  absence(): void {
-    this.records(Uint8Array.of(ABSENCE));
   }
 
   chunk(data: Uint8Array): void {
@@ -181,7 +175,6 @@ export async function readSegment(
   const input = new RecordReader(path, await readRecords(storage, path));
   const entries: Entry[] = [];
   const marks: Mark[] = [];
-  const absences: number[] = [];
   let followsGap = false;
   let index = segment.firstIndex - 1;
   while (!input.ended) {
@@ -192,11 +185,10 @@ export async function readSegment(
     } else if (kind === MARK) {
       const revision = Number(input.uint64());
       marks.push({ index, revision, timeMs: Number(input.uint64()), stateHash: input.uint64() });
-    } else if (kind === ABSENCE) absences.push(index);
-    else followsGap ||= entries.length === 0;
+    } else if (kind === GAP) followsGap ||= entries.length === 0;
   }
   if (index !== segment.index) throw new BackupFileError(path, 'its entries do not match its name');
-  return { entries, marks, followsGap, absences };
+  return { entries, marks, followsGap };
 }
 
 /** Reads one part of a snapshot. @throws BackupFileError */

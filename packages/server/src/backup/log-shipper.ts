@@ -31,7 +31,7 @@ const IDLE_MS = 60_000;
 /** A log that stays unreadable for this many attempts counts as lost. */
 const READ_ATTEMPTS = 60;
 const READ_RETRY_MS = 500;
-/** During a long outage every other mark is dropped, which only makes restoring to a time coarser. */
+/** During a long outage every other mark is dropped, which only makes a restore compare fewer hashes. */
 const MAX_MARKS = 100_000;
 
 export interface ShippingListener {
@@ -50,8 +50,6 @@ export class LogShipper {
   readonly #tasks: Tasks;
   /** Marks that are not in a segment yet, oldest first. */
   #marks: Mark[] = [];
-  /** The entries after which the member was down or had no leader, as far as no segment says so yet. */
-  readonly #absences: number[] = [];
   /** The last entry put in a segment, with the revision and time of the last mark. */
   #copied: Point;
   /** When the oldest entry was applied that is waiting to be uploaded, and that is being uploaded. */
@@ -74,10 +72,6 @@ export class LogShipper {
     this.#copied = this.#addMark();
     member.onProgress(() => this.#onApplied());
     member.onStoreReplaced(() => this.#addMark());
-    member.onLeaderChange((leader) => {
-      const index = member.committedIndex;
-      if (leader === 0n && this.#absences.at(-1) !== index) this.#absences.push(index);
-    });
   }
 
   /** Age of the oldest applied entry that is not in the backup; 0 if there is none. */
@@ -100,10 +94,7 @@ export class LogShipper {
     let [builder, spare] = [new FileBuilder(), new FileBuilder()];
     let upload = Promise.resolve();
     if (resumeAfter === null) builder.gap();
-    else {
-      this.#copied = resumeAfter;
-      this.#absences.unshift(resumeAfter.index);
-    }
+    else this.#copied = resumeAfter;
     this.#advanceTo(this.#copied.index);
     for (;;) {
       const firstIndex = this.#copied.index + 1;
@@ -192,13 +183,9 @@ export class LogShipper {
   #copy(builder: FileBuilder): boolean {
     const entries = this.#readEntries();
     const marks = this.#marks;
-    const absences = this.#absences;
     let next = 0;
     let lastMark = this.#copied;
     for (const entry of entries) {
-      while (absences.length > 0 && absences[0]! < entry.index) {
-        if (absences.shift() === entry.index - 1) builder.absence();
-      }
       builder.entry(entry);
       for (; next < marks.length && marks[next]!.index <= entry.index; next++) {
         const mark = marks[next]!;

@@ -40,6 +40,11 @@ export class OlderLog {
     }
   }
 
+  /** The next listing is then of the whole stream. */
+  forget(): void {
+    this.stretches = [];
+  }
+
   /** The names that remain to be listed: later segments, and all snapshots. */
   get otherNames(): NameRange {
     return { from: segmentsFrom(this.stretches.at(-1)?.nextIndex ?? 0), to: null };

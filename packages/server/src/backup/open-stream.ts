@@ -15,7 +15,8 @@ import { BackupFileError, type Point, readSegment } from './format.ts';
 import { OlderLog } from './older-log.ts';
 import { type BackupStorage, TEMPORARY_SUFFIX } from './storage.ts';
 
-const NAME_FILE = 'stream';
+/** The file in the spool that holds the name of the member's stream. */
+export const STREAM_NAME_FILE = 'stream';
 /** Holds the `fileId` that the name's file had when it was written. */
 const ORIGINAL_FILE = 'stream-file-id';
 
@@ -39,13 +40,13 @@ export async function openStream(
   storage: BackupStorage,
   onDamaged: (segment: Segment, error: BackupFileError) => void,
 ): Promise<OpenStream> {
-  const name = (await spool.get(NAME_FILE))?.toString() ?? '';
+  const name = (await spool.get(STREAM_NAME_FILE))?.toString() ?? '';
   // Forcing a new cluster may drop entries that the other members have backed up.
   if (!STREAM_NAME.test(name) || !name.startsWith(idsOf(member)) || member.config.forceNewCluster)
     return newStream(member, spool);
   // A folder from before this check counts as the original.
   const originalId = (await spool.get(ORIGINAL_FILE))?.toString() ?? (await markOriginal(spool));
-  if (originalId !== (await spool.fileId(NAME_FILE))) {
+  if (originalId !== (await spool.fileId(STREAM_NAME_FILE))) {
     member.log('warn', 'the data folder is a copy, or was moved; starting a new stream', { old: name });
     return newStream(member, spool);
   }
@@ -82,13 +83,13 @@ export async function openStream(
 /** Begins an empty stream, which later starts of this data folder continue. */
 export async function newStream(member: LoggedMember, spool: Spool): Promise<OpenStream> {
   const name = idsOf(member) + Buffer.from(member.env.randomBytes(4)).toString('hex');
-  await spool.put(NAME_FILE, Buffer.from(name));
+  await spool.put(STREAM_NAME_FILE, Buffer.from(name));
   await markOriginal(spool);
   return { name, end: null, older: new OlderLog(spool, name) };
 }
 
 async function markOriginal(spool: Spool): Promise<string> {
-  const id = await spool.fileId(NAME_FILE);
+  const id = await spool.fileId(STREAM_NAME_FILE);
   await spool.put(ORIGINAL_FILE, Buffer.from(id));
   return id;
 }

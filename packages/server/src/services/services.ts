@@ -69,7 +69,7 @@ export interface ServiceOptions {
 export function createServices(member: ServedMember, options: ServiceOptions = {}): Services {
   const { snapshotFiles, stopServingOnDefragment = false, wouldCopyFillDisk = () => false } = options;
   const tokens = options.tokens ?? new SimpleTokens(member, DEFAULT_AUTH.simpleTokenTtlMs);
-  const { ownStatus = () => ({ build: '', backup: '' }) } = options;
+  const { ownStatus = () => ({ build: '', backup: '', ancestors: '' }) } = options;
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);
   const authenticator = new Authenticator(member, tokens, options.clientCertAuth ?? false);
   const header = new ResponseHeader(member.clusterId, member.memberId, member);

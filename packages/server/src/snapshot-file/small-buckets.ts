@@ -4,6 +4,8 @@ import { etcdApi } from '@quorate/proto';
 import { decodeConf } from '@quorate/raft';
 import { ALARMS_TABLE } from '../apply/alarms.ts';
 import { LEASES_TABLE } from '../lease/lease.ts';
+import { ANCESTORS_TABLE } from '../membership/ancestors.ts';
+import { encodeId } from '../membership/ids.ts';
 import { limitBuckets } from './limit-buckets.ts';
 import {
   alarmRow,
@@ -28,7 +30,7 @@ export interface SmallBucket {
 type Translation = (key: Uint8Array, value: Uint8Array) => Row;
 
 /** In order of name; the bucket of keys goes between `cluster` and `lease`. */
-export function smallBuckets(snapshot: StoreSnapshot): SmallBucket[] {
+export function smallBuckets(snapshot: StoreSnapshot, clusterId: bigint): SmallBucket[] {
   function* table(name: string, translate: Translation): Generator<Row> {
     for (const { key, value } of snapshot.metaRows(name)) yield translate(key, value);
   }
@@ -45,6 +47,14 @@ export function smallBuckets(snapshot: StoreSnapshot): SmallBucket[] {
   // etcd ignores a bucket that it does not know.
   if (snapshot.metaTables.includes(GAPS_TABLE))
     buckets.push({ name: Bucket.revisionGaps, rows: snapshot.metaRows(GAPS_TABLE) });
+  // Whatever is restored from the file descends from this cluster too.
+  const own = { key: encodeId(clusterId), value: new Uint8Array(0) };
+  const earlier = Array.from(snapshot.metaRows(ANCESTORS_TABLE), ({ key }) => ({
+    ...own,
+    key: Uint8Array.from(key),
+  }));
+  const others = earlier.filter(({ key }) => Buffer.compare(key, own.key) !== 0);
+  buckets.push({ name: ANCESTORS_TABLE, rows: sorted([own, ...others]) });
   buckets.push(...limitBuckets(snapshot));
   return buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }

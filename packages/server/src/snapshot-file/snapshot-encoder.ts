@@ -24,14 +24,18 @@ export interface FileLayout {
 export type FileChunks = Generator<Uint8Array | undefined, FileLayout, void>;
 
 /** Like `encodeFile`, it needs the snapshot's records to itself until it has ended. */
-export function measureFile(snapshot: StoreSnapshot): Steps<FileLayout> {
-  return write(snapshot, null);
+export function measureFile(snapshot: StoreSnapshot, clusterId: bigint): Steps<FileLayout> {
+  return write(snapshot, clusterId, null);
 }
 
 /** @param measured without it, zeros stand in for the header */
-export function* encodeFile(snapshot: StoreSnapshot, measured: FileLayout | null): FileChunks {
+export function* encodeFile(
+  snapshot: StoreSnapshot,
+  clusterId: bigint,
+  measured: FileLayout | null,
+): FileChunks {
   const chunks = new Chunker();
-  const steps = write(snapshot, (pages, offset) => {
+  const steps = write(snapshot, clusterId, (pages, offset) => {
     if (chunks.totalBytes === 0) chunks.add(measured?.header ?? new Uint8Array(offset));
     chunks.add(pages);
   });
@@ -46,7 +50,11 @@ export function* encodeFile(snapshot: StoreSnapshot, measured: FileLayout | null
   return step.value;
 }
 
-function* write(snapshot: StoreSnapshot, onPages: BoltSink['write'] | null): Steps<FileLayout> {
+function* write(
+  snapshot: StoreSnapshot,
+  clusterId: bigint,
+  onPages: BoltSink['write'] | null,
+): Steps<FileLayout> {
   let header = new Uint8Array(0);
   const sink: BoltSink = {
     write(bytes, offset) {
@@ -58,7 +66,7 @@ function* write(snapshot: StoreSnapshot, onPages: BoltSink['write'] | null): Ste
   const headerOnly = onPages === null;
   const writer = new BoltWriter(sink, { headerOnly });
   const sliceBytes = headerOnly ? Number.POSITIVE_INFINITY : CHUNK_BYTES;
-  const buckets = smallBuckets(snapshot);
+  const buckets = smallBuckets(snapshot, clusterId);
   for (const bucket of buckets) if (bucket.name < Bucket.key) yield* writeBucket(writer, bucket);
   yield* writeRecords(writer, snapshot, sliceBytes);
   for (const bucket of buckets) if (bucket.name > Bucket.key) yield* writeBucket(writer, bucket);

@@ -45,47 +45,6 @@ test('another stream that ends before the damage is offered, not taken', async (
   expect((await rig.restore({ kind: 'latest' }, { stream: other })).revision).toBe(2);
 });
 
-test('a restore to a time that the clock showed twice says so', async () => {
-  const rig = await withSegments(3);
-  const targetMs = rig.timeMs - 4;
-  await rig.restore(time(targetMs));
-  expect(rig.warnings).toEqual([]);
-  await rig.put('later');
-  await rig.caughtUp();
-  rig.timeMs -= 60_000;
-  await rig.nextSnapshot();
-  await rig.restore(time(targetMs));
-  expect(rig.warnings).toEqual([expect.stringContaining('out of order')]);
-});
-
-test('so does a restore to a time after a short jump of the clock', async () => {
-  const rig = await withSegments(1);
-  for (const jumpMs of [3_600_000, -3_599_000]) {
-    rig.timeMs += jumpMs;
-    await rig.put('jump');
-    await rig.caughtUp();
-  }
-  await rig.restore(time(rig.timeMs));
-  expect(rig.warnings).toEqual([expect.stringContaining('out of order')]);
-});
-
-test('a restore to a time says so if a restart has dated earlier writes too late', async () => {
-  const rig = await withSegments(2);
-  const beforeMs = rig.timeMs - 3;
-  rig.storage.refuses = /log-/;
-  await rig.put('in the upload that fails');
-  await rig.member.abort(new Error('a crash'));
-  const targetMs = rig.timeMs + 10;
-  rig.timeMs += 20;
-  await rig.start();
-  rig.storage.refuses = null;
-  await addSegments(rig, 2);
-  for (const timeMs of [beforeMs, rig.timeMs - 3, rig.timeMs]) await rig.restore(time(timeMs));
-  expect(rig.warnings).toEqual([]);
-  expect((await rig.restore(time(targetMs))).revision).toBe(3);
-  expect(rig.warnings).toEqual([expect.stringContaining('earlier writes may be left out')]);
-});
-
 test.for(['flipBit', 'makeUnreadable'] as const)(
   'a restore falls back from a damaged snapshot to the one before: %s',
   async (damage, { skip }) => {
@@ -181,26 +140,29 @@ test('a part that comes and goes does not keep retention reading it for ever', a
   expect((await rig.stream()).snapshots.at(-1)).toEqual(snapshots.at(-1));
 });
 
+/** Longer than a read-back counts as proof, and too short for the daily one. */
+const HOURS_MS = 2 * 60 * 60_000;
+
 test('a storage that refuses to delete is not read again at each attempt', async () => {
-  const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
+  const rig = await withSegments(1, {}, { retentionMs: HOURS_MS });
   await rig.nextSnapshot();
   await rig.maintained();
   const part = (await rig.stream()).snapshots[1]!.partPaths[0]!;
   const get = vi.spyOn(rig.storage, 'get');
   const remove = vi.spyOn(rig.storage, 'remove').mockRejectedValue(new Error('access denied'));
-  rig.skippedMs += DAY_MS;
+  rig.skippedMs += HOURS_MS;
   await eventually(() => expect(remove.mock.calls.length).toBeGreaterThan(3));
   expect(get.mock.calls.filter(([path]) => path === part)).toHaveLength(1);
 
   // An old proof does not count.
   rig.flipBit(part);
   rig.timeMs++;
-  rig.skippedMs += DAY_MS;
+  rig.skippedMs += HOURS_MS;
   await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(3));
 });
 
 test('a storage that damages every snapshot gets one more, and loses none', async () => {
-  const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
+  const rig = await withSegments(1, {}, { retentionMs: HOURS_MS });
   const put = rig.storage.put.bind(rig.storage);
   vi.spyOn(rig.storage, 'put').mockImplementation((path, bytes) => {
     rig.timeMs++;
@@ -208,9 +170,9 @@ test('a storage that damages every snapshot gets one more, and loses none', asyn
   });
   rig.timeMs += 1_000;
   await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(2));
-  for (let day = 0; day < 3; day++) {
+  for (let round = 0; round < 3; round++) {
     await rig.maintained();
-    rig.skippedMs += DAY_MS;
+    rig.skippedMs += HOURS_MS;
   }
   await rig.maintained();
   expect((await rig.stream()).snapshots.map(({ hasAllParts }) => hasAllParts)).toEqual([true, true, true]);

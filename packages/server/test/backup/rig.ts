@@ -62,6 +62,8 @@ export class Rig {
   /** The messages that the backup has logged. */
   readonly logged: string[] = [];
   timeMs = 1_000_000;
+  /** How much later than they were written the backup sees entries, as on a member that catches up. */
+  lateMs = 0;
   /** Added to the monotonic clock. */
   skippedMs = 0;
   hasRoom = true;
@@ -85,18 +87,16 @@ export class Rig {
     await this.stop();
     const { dataDirectory } = this;
     const small = { walSegmentBytes: 64 * 1024, raftTailBytes: 1024, heartbeatMs: 10, unsafeNoFsync: true };
-    const { member, stop } = await runMember({
-      dataDirectory,
-      maxLogBacklogBytes: 2 ** 30,
-      ...small,
-      ...config,
-    });
-    await eventually(() => expect(member.isPublished && member.clusterVersion !== null).toBe(true));
+    const { member, stop } = await runMember(
+      { dataDirectory, maxLogBacklogBytes: 2 ** 30, ...small, ...config },
+      (world) => ({ ...world, env: { ...world.env, wallMs: () => this.timeMs } }),
+    );
+    await eventually(() => expect(member.isPublished && member.hasFeature('stamps')).toBe(true));
     // Only the backup's time runs fast, and not while it stops, so that no timeout gets shorter.
     let speed = SPEED;
     const env: Env = {
       ...member.env,
-      wallMs: () => this.timeMs,
+      wallMs: () => this.timeMs + this.lateMs,
       monotonicMs: () => member.env.monotonicMs() * SPEED + this.skippedMs,
       setTimer: (delayMs, callback) => member.env.setTimer(delayMs / speed, callback),
     };

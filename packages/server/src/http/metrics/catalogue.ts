@@ -82,6 +82,7 @@ quorate_registry_pending_updates | gauge | - | Instances whose health, endpoint 
 quorate_backup_lag_seconds | gauge | - | Age of the oldest applied entry that is not in the backup yet.
 quorate_backup_has_snapshot | gauge | - | 1 if the backup holds a snapshot that its current log continues.
 quorate_backup_failures_total | counter | - | Steps of the backup that failed.
+quorate_backup_last_loss_timestamp_seconds | gauge | - | When the member last found that the storage had lost or damaged its newest backup, or 0.
 quorate_backup_size_bytes | gauge | - | Size of this member's stream in the backup.
 quorate_grpc_refused_total | counter | reason | What clients were refused, by the limit that they met (docs/limits.md).
 quorate_transport_thread_connections | gauge | thread | Open client connections of each connection thread.

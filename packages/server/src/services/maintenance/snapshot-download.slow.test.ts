@@ -49,6 +49,7 @@ function start(isPaused: boolean, change: Partial<DownloadOptions> = {}) {
   let drain = (): void => {};
   const download = new SnapshotDownload({
     store,
+    clusterId: 1n,
     turns: new WorkQueue(real, 'snapshots'),
     files,
     hasRoom: () => true,
@@ -212,9 +213,9 @@ test('a spool that cannot be written ends the download, and leaves nothing open'
 
 test('a file that does not fit its header is not finished', async () => {
   const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
-  const layout = runToEnd(measureFile(snapshot));
+  const layout = runToEnd(measureFile(snapshot, 1n));
   vi.spyOn(snapshot, 'visitRecords').mockReturnValue(true);
-  expect(() => [...encodeFile(snapshot, layout)]).toThrow('has changed');
+  expect(() => [...encodeFile(snapshot, 1n, layout)]).toThrow('has changed');
   snapshot.close();
 });
 

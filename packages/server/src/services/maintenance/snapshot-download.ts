@@ -32,6 +32,7 @@ const STALLED_MS = 5_000;
 
 export interface DownloadOptions {
   readonly store: Pick<Store, 'openSnapshot' | 'appliedIndex' | 'compactRevision' | 'sizes'>;
+  readonly clusterId: bigint;
   readonly env: Pick<Env, 'setTimer' | 'monotonicMs' | 'log'>;
   /** Shared by all downloads, so that they count as one job in the background. */
   readonly turns: WorkQueue;
@@ -101,18 +102,18 @@ export class SnapshotDownload implements Cancellable {
 
   /** Moves all of the snapshot to the client or the spool. */
   async #drain(snapshot: StoreSnapshot): Promise<void> {
-    const { store, client, cachedBytes, hasRoom } = this.#options;
+    const { store, clusterId, client, cachedBytes, hasRoom } = this.#options;
     this.#checkCancelled();
     if (store.sizes().inUseBytes > cachedBytes && hasRoom()) {
-      await this.#fillSpool(encodeFile(snapshot, null), async (file, { header, sizeBytes }) => {
+      await this.#fillSpool(encodeFile(snapshot, clusterId, null), async (file, { header, sizeBytes }) => {
         await file.write(header, 0);
         client.begin(sizeBytes);
       });
       return;
     }
-    const layout = await this.#runToEnd(measureFile(snapshot));
+    const layout = await this.#runToEnd(measureFile(snapshot, clusterId));
     client.begin(layout.sizeBytes);
-    const chunks = encodeFile(snapshot, layout);
+    const chunks = encodeFile(snapshot, clusterId, layout);
     const sendNext = (): boolean => {
       const { done, value } = chunks.next();
       if (!done && value !== undefined) this.#send(value);

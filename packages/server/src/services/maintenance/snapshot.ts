@@ -91,9 +91,10 @@ class SnapshotStream {
     this.#member = member;
     this.#call = call;
     this.#onEnd = onEnd;
-    const { store, env, config } = member;
+    const { store, clusterId, env, config } = member;
     this.#download = new SnapshotDownload({
       store,
+      clusterId,
       env,
       ...shared,
       cachedBytes: (config.memoryBytes ?? Number.POSITIVE_INFINITY) / 2,
