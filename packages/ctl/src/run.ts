@@ -15,7 +15,7 @@ import { CommandError, callErrorText, ExitCode, systemErrorText } from './exit.t
 import type { Io } from './io/io.ts';
 import { painter } from './output/terminal.ts';
 import { quote } from './text/go-values.ts';
-import { similarNames } from './text/suggest.ts';
+import { similarNames } from '@quorate/go-compat/flags';
 
 const PROGRAM_FLAGS: FlagSpecs = { version: { type: 'bool', default: 'false', help: 'print the version' } };
 

@@ -4,6 +4,7 @@
  */
 
 export { lookUpSrvUrls, type ResolveSrv, resolveSrv } from './srv.ts';
+export { isSlipOf, similarNames } from './suggest.ts';
 
 /** A text is not a valid value. The parsers here use the messages of Go's `flag` package. */
 export class ValueError extends Error {
@@ -34,17 +35,17 @@ export function parseBool(text: string): boolean {
   throw new ValueError('parse error');
 }
 
-const INTEGER = /^([+-]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO]?(?:_?[0-7])+|0|[1-9](?:_?\d)*)$/;
+const INTEGER = /^([+-]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|\d(?:_?\d)*)$/;
 
 /**
- * Parses a Go integer literal: `0x10`, `0b11`, `0o17`, `017`, `1_000`. `int` and `uint` have 64 bits.
+ * Parses a Go integer literal: `0x10`, `0b11`, `0o17`, `1_000`. `int` and `uint` have 64 bits. Unlike Go, it
+ * reads `010` as ten, since whoever pads a number does not mean octal.
  * @throws ValueError
  */
 export function parseInteger(text: string, type: 'int' | 'uint' | 'uint32'): bigint {
   const [, sign, digits] = INTEGER.exec(text) ?? [];
   if (digits === undefined || (type !== 'int' && sign !== '')) throw new ValueError('parse error');
-  // BigInt does not read a bare leading zero as octal.
-  const magnitude = BigInt(digits.replaceAll('_', '').replace(/^0(?=\d)/, '0o'));
+  const magnitude = BigInt(digits.replaceAll('_', ''));
   const value = sign === '-' ? -magnitude : magnitude;
   const wrapped =
     type === 'int' ? BigInt.asIntN(64, value) : BigInt.asUintN(type === 'uint' ? 64 : 32, value);

@@ -22,7 +22,8 @@ describe("values in Go's notation", () => {
       ['0', 0n],
       ['0x10', 16n],
       ['-0X1f', -31n],
-      ['017', 15n],
+      ['010', 10n],
+      ['08', 8n],
       ['0o17', 15n],
       ['0b11', 3n],
       ['1_000', 1000n],
@@ -30,7 +31,7 @@ describe("values in Go's notation", () => {
       ['-0x8000000000000000', -(2n ** 63n)],
     ];
     for (const [text, value] of cases) expect([text, parseFlagInt64(text)]).toEqual([text, value]);
-    for (const text of ['', 'x', '0x', '0b2', '08', '_1', '1_', '1__0', '1.5', '1e3', ' 1', '0x1g'])
+    for (const text of ['', 'x', '0x', '0b2', '0o8', '_1', '1_', '1__0', '1.5', '1e3', ' 1', '0x1g'])
       expect(() => parseFlagInt64(text), text).toThrow(
         `strconv.ParseInt: parsing ${quote(text)}: invalid syntax`,
       );

@@ -30,20 +30,21 @@ const CURVES: Readonly<Record<string, string>> = {
 /** @throws ConfigError */
 export function authConfig(settings: Settings, warnings: string[]): AuthConfig {
   const cost = settings.number('bcrypt-cost');
-  const isValidCost = cost >= 4 && cost <= 31;
+  if (cost > 31) throw new ConfigError('--bcrypt-cost must be 4 to 31');
+  const isValidCost = cost >= 4;
   if (!isValidCost) warnings.push(`--bcrypt-cost must be 4 to 31: using ${DEFAULT_AUTH.bcryptCost}`);
   try {
     return {
       bcryptCost: isValidCost ? cost : DEFAULT_AUTH.bcryptCost,
       simpleTokenTtlMs: settings.number('auth-token-ttl') * 1000 || DEFAULT_AUTH.simpleTokenTtlMs,
-      jwt: parseTokenOptions(settings.string('auth-token'), warnings),
+      jwt: parseTokenOptions(settings.string('auth-token')),
     };
   } catch (error) {
     throw new ConfigError(`--auth-token: ${(error as Error).message}`);
   }
 }
 
-function parseTokenOptions(text: string, warnings: string[]): JwtOptions | null {
+function parseTokenOptions(text: string): JwtOptions | null {
   const [type, ...pairs] = text.split(',');
   if (type === 'simple' || text === '') return null;
   if (type !== 'jwt') throw new Error('the type must be "simple" or "jwt"');
@@ -52,7 +53,7 @@ function parseTokenOptions(text: string, warnings: string[]): JwtOptions | null 
     const [name = '', value, ...rest] = pair.split('=');
     if (value === undefined || rest.length > 0 || options.has(name))
       throw new Error('options are written name=value, each name once');
-    if (!JWT_OPTIONS.includes(name)) warnings.push(`--auth-token has no option "${name}"`);
+    if (!JWT_OPTIONS.includes(name)) throw new Error(`the options are ${JWT_OPTIONS.join(', ')}, not "${name}"`);
     options.set(name, value);
   }
   const algorithm = options.get('sign-method') ?? '';

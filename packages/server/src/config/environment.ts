@@ -2,13 +2,13 @@
  * Settings from environment variables: `ETCD_MAX_TXN_OPS` for `--max-txn-ops`.
  *
  * Setting both a variable and its flag is an error. Empty variables count as unset; unknown ones log a
- * warning.
+ * warning, because other programs use the prefix too. But one that looks like a protection is an error.
  */
 
-import { ValueError } from '@quorate/go-compat/flags';
+import { isSlipOf, ValueError } from '@quorate/go-compat/flags';
 import { ConfigError } from './errors.ts';
-import { FLAGS, OBSOLETE_FLAGS, variableOf } from './flags.ts';
-import { withReplacement } from './removed.ts';
+import { FLAGS, type Flag, OBSOLETE_FLAGS, protects, variableOf } from './flags.ts';
+import { successorOf, withReplacement } from './removed.ts';
 import { type FlagValue, parseValue } from './settings.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -25,10 +25,8 @@ export function readEnvironment(
 ): EnvironmentSettings {
   const values = new Map<string, FlagValue>();
   const warnings: string[] = [];
-  const known = new Set<string>();
   for (const flag of FLAGS) {
     const variable = variableOf(flag.name);
-    known.add(variable);
     const text = environment[variable];
     if (text === undefined || text === '') continue;
     if (flag.name === 'version') {
@@ -48,12 +46,39 @@ export function readEnvironment(
       throw new ConfigError(`invalid value "${text}" for ${variable}: ${error.message}`);
     }
   }
-  for (const name of OBSOLETE_FLAGS) known.add(variableOf(name));
+  const isSet = (name: string): boolean => values.has(name) || onCommandLine.has(name);
+  return { values, warnings: [...warnings, ...checkStrayVariables(environment, isSet)] };
+}
+
+const KNOWN_VARIABLES = new Set([...FLAGS.map(({ name }) => name), ...OBSOLETE_FLAGS].map(variableOf));
+
+/**
+ * @param isSet whether a flag is in force by other means
+ * @returns a warning for each variable that has etcd's prefix and no flag
+ * @throws ConfigError if one was meant to protect something
+ */
+export function checkStrayVariables(environment: Environment, isSet: (flag: string) => boolean): string[] {
+  const warnings: string[] = [];
   for (const [variable, text] of Object.entries(environment)) {
-    if (!variable.startsWith('ETCD_') || known.has(variable)) continue;
-    if (text === undefined || text === '') continue;
-    const name = variable.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-');
-    warnings.push(withReplacement(`unrecognized environment variable ${variable}`, name));
+    const [, prefix, rest] = /^(ETCD|QUORATE)_(.+)/.exec(variable) ?? [];
+    if (rest === undefined || !text || KNOWN_VARIABLES.has(variable)) continue;
+    const name = rest.toLowerCase().replaceAll('_', '-');
+    const meant = protectionsLike(name);
+    if (meant.length > 0 && !meant.some((flag) => isSet(flag.name))) {
+      const variables = meant.map((flag) => variableOf(flag.name)).join(' or ');
+      throw new ConfigError(`${variable} is not read and protects nothing: set ${variables}, or unset it`);
+    }
+    if (prefix === 'ETCD') warnings.push(withReplacement(`unrecognized environment variable ${variable}`, name));
   }
-  return { values, warnings };
+  return warnings;
+}
+
+/** The protecting flags that `name` is an earlier name of, or a slip away from. */
+function protectionsLike(name: string): Flag[] {
+  const successor = successorOf(name);
+  // Only some flags of the client port begin with `client-`, which is easy to get wrong.
+  const bare = (text: string): string => text.replace(/^client-/, '');
+  return FLAGS.filter(protects).filter((flag) =>
+    successor === undefined ? isSlipOf(bare(name), bare(flag.name)) || isSlipOf(name, flag.name) : flag === successor,
+  );
 }

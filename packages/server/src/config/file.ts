@@ -1,17 +1,17 @@
 /**
- * Settings from a YAML or JSON file, which replaces all other sources.
+ * Settings from a YAML or JSON file.
  *
- * Keys come from the flag table and are case-insensitive; unknown ones log a warning. Durations are integer
- * nanoseconds and URL lists are comma-separated strings.
+ * A key is a flag's name, or its path in etcd's nested groups, in any case. An unknown key is an error, since
+ * nobody can tell what it was meant to protect. Only the keys of earlier etcd releases are let through.
  */
 
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
-import { ValueError } from '@quorate/go-compat/flags';
+import { similarNames, ValueError } from '@quorate/go-compat/flags';
 import { ConfigError } from './errors.ts';
-import { FLAGS, type Flag, findFlag } from './flags.ts';
-import { withReplacement } from './removed.ts';
-import { type FlagValue, parseValue } from './settings.ts';
+import { FLAGS, type Flag, findFlag, protects } from './flags.ts';
+import { isRemoved, successorOf, withReplacement } from './removed.ts';
+import { type FlagValue, parseValue, sameValue } from './settings.ts';
 
 /** Guards against a path that names some other, huge file. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -24,6 +24,13 @@ const REFUSED_KEYS = new Map([
   ['discovery-config.client.secure.server-name', 'name the endpoints as their certificates do'],
   ['discovery-config.client.auth.token', 'set username and password instead'],
 ]);
+
+const FLAGS_BY_KEY: ReadonlyMap<string, Flag> = new Map(
+  FLAGS.flatMap((flag) =>
+    flag.filePath === null ? [] : [flag.name, flag.filePath.join('.')].map((key) => [key, flag] as const),
+  ),
+);
+const KEYS = [...FLAGS_BY_KEY.keys()];
 
 /** @throws ConfigError */
 export async function readConfigFile(
@@ -39,75 +46,95 @@ export async function readConfigFile(
   if (bytes.length > MAX_FILE_BYTES)
     throw new ConfigError(`${path} is larger than a configuration file can be`);
   if (!isUtf8(bytes)) throw new ConfigError(`${path} is not UTF-8 text: save it in that encoding`);
-  const document = await parseDocument(path, bytes.toString());
-  const values = settingsOf(path, document);
-  for (const key of unknownKeys(document ?? {}, [])) {
-    if (REFUSED_KEYS.has(key)) throw new ConfigError(`${path}: remove ${key}: ${REFUSED_KEYS.get(key)}`);
-    const complaint = `unrecognized key ${key} in ${path} is ignored`;
-    const flag = findFlag(key);
-    if (flag === undefined) warnings.push(withReplacement(complaint, key));
-    else if (flag.filePath === null) warnings.push(`${complaint}: it can only be set as a flag or variable`);
-    else warnings.push(`${complaint}: nest it as ${flag.filePath.join('.')}`);
-  }
-  return values;
-}
-
-/** The dotted paths of the keys that have a value and belong to no flag. */
-function* unknownKeys(map: object, parents: readonly string[]): Generator<string> {
-  for (const [key, value] of Object.entries(map)) {
-    if (value === null || value === '') continue;
-    const path = [...parents, key.toLowerCase()];
-    const flag = FLAGS.find(({ filePath }) => path.every((step, depth) => filePath?.[depth] === step));
-    if (flag === undefined) yield path.join('.');
-    else if (flag.filePath!.length > path.length) yield* unknownKeys(value, path);
-  }
+  return settingsOf(path, await parseDocument(path, bytes.toString()), warnings);
 }
 
 async function parseDocument(path: string, text: string): Promise<unknown> {
   // Imported lazily to keep startup fast without a file.
   const { parseYaml } = await import('./yaml.ts');
   try {
-    return parseYaml(text);
+    return parseYaml(text, mayRepeat);
   } catch (error) {
     throw new ConfigError(`${path}: ${(error as Error).message}`, { cause: error });
   }
 }
 
-export function settingsOf(path: string, document: unknown): ReadonlyMap<string, FlagValue> {
+/** The last of two equal keys counts, as in etcd. That must not drop a protection, or a whole group. */
+function mayRepeat(key: string): boolean {
+  const flag = findFlag(key);
+  return flag === undefined ? isRemoved(key) : !protects(flag);
+}
+
+/** @throws ConfigError */
+export function settingsOf(
+  file: string,
+  document: unknown,
+  warnings: string[] = [],
+): ReadonlyMap<string, FlagValue> {
   const values = new Map<string, FlagValue>();
   if (document === null || document === undefined) return values;
-  if (typeof document !== 'object' || Array.isArray(document)) {
-    throw new ConfigError(`${path} does not hold a map of settings`);
-  }
-  for (const flag of FLAGS) {
-    if (flag.filePath === null) continue;
-    const found = lookUp(path, document, flag.filePath);
-    if (found === undefined || found === null) continue;
-    // Templates leave these empty, which etcd takes as the default.
-    if (found === '' && (flag.kind === 'urls' || flag.kind === 'choice')) continue;
-    try {
-      values.set(flag.name, fromDocument(flag, found));
-    } catch (error) {
-      if (!(error instanceof ValueError)) throw error;
-      throw new ConfigError(`${path}: setting ${flag.filePath.join('.')}: ${error.message}`);
+  if (!isMap(document)) throw new ConfigError(`${file} does not hold a map of settings`);
+  const strays: string[] = [];
+  for (const [key, found] of entriesOf(file, document)) {
+    const flag = FLAGS_BY_KEY.get(key);
+    // Templates leave keys empty, which etcd takes as the default.
+    if (found === '' && (flag === undefined || flag.kind === 'urls' || flag.kind === 'choice')) continue;
+    // etcd's sample file had this line for years.
+    if (key === 'discovery-fallback' && found === 'proxy') warnings.push(ignored(file, key, 'proxy'));
+    else if (flag === undefined) strays.push(key);
+    else {
+      const value = parseSetting(file, key, flag, found);
+      if (values.has(flag.name) && !sameValue(values.get(flag.name)!, value))
+        throw new ConfigError(`${file} gives ${flag.name} two values: remove ${key}, or the other`);
+      values.set(flag.name, value);
     }
+  }
+  for (const key of strays) {
+    if (REFUSED_KEYS.has(key)) throw new ConfigError(`${file}: remove ${key}: ${REFUSED_KEYS.get(key)}`);
+    if (!isRemoved(key)) throw new ConfigError(`${file}: unknown key ${key}: ${adviceOn(key)}`);
+    const successor = successorOf(key);
+    if (successor !== undefined && protects(successor) && !values.get(successor.name))
+      throw new ConfigError(`${file}: the key ${key} protects nothing any more: write ${successor.name}`);
+    warnings.push(ignored(file, key, key));
   }
   return values;
 }
 
-function lookUp(file: string, document: object, path: readonly string[]): unknown {
-  let value: unknown = document;
-  for (const [depth, step] of path.entries()) {
-    if (value === undefined || value === null) return undefined;
-    if (typeof value !== 'object' || Array.isArray(value)) {
-      throw new ConfigError(`${file}: setting ${path.slice(0, depth).join('.')}: must be a map`);
-    }
-    const entry: [string, unknown] | undefined =
-      Object.entries(value).find(([key]) => key === step) ??
-      Object.entries(value).find(([key]) => key.toLowerCase() === step);
-    value = entry?.[1];
+function ignored(file: string, key: string, removedFlag: string): string {
+  return withReplacement(`unrecognized key ${key} in ${file} is ignored`, removedFlag);
+}
+
+function isMap(value: unknown): value is object {
+  return typeof value === 'object' && !Array.isArray(value);
+}
+
+/** Every key that has a value, as a dotted path in lower case. */
+function* entriesOf(file: string, map: object, prefix = ''): Generator<[key: string, value: unknown]> {
+  for (const [name, value] of Object.entries(map)) {
+    const key = prefix + name.toLowerCase();
+    if (value === null) continue;
+    if (!KEYS.some((known) => known.startsWith(`${key}.`))) yield [key, value];
+    else if (isMap(value)) yield* entriesOf(file, value, `${key}.`);
+    else throw new ConfigError(`${file}: setting ${key}: must be a map`);
   }
-  return value;
+}
+
+function adviceOn(key: string): string {
+  const lastStep = key.slice(key.lastIndexOf('.') + 1);
+  if (key !== lastStep && FLAGS_BY_KEY.has(lastStep)) return `write ${lastStep} at the top, not indented`;
+  const misplaced = KEYS.filter((known) => known.endsWith(`.${lastStep}`));
+  const groups = KEYS.flatMap((known) => (known.includes('.') ? known.split('.', 1) : []));
+  const meant = misplaced.length > 0 ? misplaced : similarNames(key, [...new Set([...KEYS, ...groups])]);
+  return meant.length > 0 ? `did you mean ${meant.slice(0, 3).join(' or ')}?` : 'correct it or remove it';
+}
+
+function parseSetting(file: string, key: string, flag: Flag, found: unknown): FlagValue {
+  try {
+    return fromDocument(flag, found);
+  } catch (error) {
+    if (!(error instanceof ValueError)) throw error;
+    throw new ConfigError(`${file}: setting ${key}: ${error.message}`);
+  }
 }
 
 const NANOSECONDS_PER_MS = 1e6;
@@ -122,7 +149,8 @@ function fromDocument(flag: Flag, value: unknown): FlagValue {
     case 'uint32':
       return parseValue(flag, wholeNumber(value, 'must be a whole number').toString());
     case 'duration':
-      return Number(wholeNumber(value, 'must be a whole number of nanoseconds')) / NANOSECONDS_PER_MS;
+      if (typeof value === 'string') return parseValue(flag, value);
+      return Number(wholeNumber(value, 'must be a duration such as 5s, or nanoseconds')) / NANOSECONDS_PER_MS;
     case 'strings':
       if (Array.isArray(value) && value.every((item) => typeof item === 'string')) {
         return parseValue(flag, value.join(','));

@@ -11,7 +11,7 @@ export interface Flag {
   readonly kind: FlagKind;
   /** As it would be written on the command line. */
   readonly defaultText: string;
-  /** Key path in the configuration file; null if the flag cannot be set there. */
+  /** etcd's key path in the configuration file, which takes the flag's name too. Null for a command. */
   readonly filePath: readonly string[] | null;
   readonly support: 'used' | 'ignored' | 'refused';
   readonly help: string;
@@ -84,9 +84,9 @@ const GROUPS = {
     'enable-grpc-gateway': used('bool', 'true', 'Serve the JSON gateway.'),
     console: used('choice', 'on', 'The web console at /console: "on", "read-only" or "off".'),
     'raft-read-timeout': ignored('duration', '5s',
-      'The timeouts of peer connections follow --election-timeout.', null),
+      'The timeouts of peer connections follow --election-timeout.'),
     'raft-write-timeout': ignored('duration', '5s',
-      'The timeouts of peer connections follow --election-timeout.', null),
+      'The timeouts of peer connections follow --election-timeout.'),
     'feature-gates': used('string', '', 'Switches, as NAME=true,NAME=false; listed below.'),
   },
   clustering: {
@@ -101,7 +101,7 @@ const GROUPS = {
     'initial-cluster-token': used('string', 'etcd-cluster', 'Tells clusters apart; part of their ids.'),
     'advertise-client-urls': used('urls', 'http://localhost:2379',
       'Own client URLs, as told to clients. Needed when listen-client-urls is given.'),
-    'discovery-fallback': used('choice', 'exit', 'What to do when discovery fails; only "exit".', null),
+    'discovery-fallback': used('choice', 'exit', 'What to do when discovery fails; only "exit".'),
     'discovery-token': used('string', '', 'Name of the new cluster in the discovery service.',
       'discovery-config.token'),
     'discovery-endpoints': used('strings', '',
@@ -168,7 +168,8 @@ const GROUPS = {
       'client-transport-security.client-cert-file'),
     'client-key-file': ignored('string', '', 'The gateway does not dial the server.',
       'client-transport-security.client-key-file'),
-    'client-crl-file': used('string', '', 'Revoked client certificates (CRL, DER or PEM).', null),
+    'client-crl-file': used('string', '', 'Revoked client certificates (CRL, DER or PEM).',
+      'client-transport-security.crl-file'),
     'client-cert-allowed-cn': used('strings', '', 'A client certificate must have one of these common names.',
       'client-transport-security.allowed-cn'),
     'client-cert-allowed-hostname': used('strings', '', 'A client certificate must cover one of these hosts.',
@@ -198,7 +199,8 @@ const GROUPS = {
     'peer-skip-client-san-verification': used('bool', 'false',
       'Let members connect from addresses that their certificates do not name.',
       'peer-transport-security.skip-client-san-verification'),
-    'peer-crl-file': used('string', '', 'Revoked peer certificates (CRL, DER or PEM).', null),
+    'peer-crl-file': used('string', '', 'Revoked peer certificates (CRL, DER or PEM).',
+      'peer-transport-security.crl-file'),
     'self-signed-cert-validity': used('uint', '1', 'Years for which a generated certificate is valid.'),
     'cipher-suites': used('strings', '', 'Cipher suites of TLS 1.2, by IANA name. Default: ECDHE with AEAD.'),
     'tls-min-version': used('string', 'TLS1.2', 'Lowest TLS version: TLS1.2 or TLS1.3.'),
@@ -210,7 +212,7 @@ const GROUPS = {
   auth: {
     'auth-token': used('string', 'simple',
       'Token type: simple, or jwt,sign-method=..,pub-key=..,priv-key=..,ttl=.'),
-    'bcrypt-cost': used('uint', '10', 'Bcrypt cost 4..31, invalid falls back to 10.'),
+    'bcrypt-cost': used('uint', '10', 'Cost of hashing a password, from 4 to 31. Less than 4: the default.'),
     'auth-token-ttl': used('uint', '300', 'Seconds for which a simple token lives without being used.'),
   },
   logging: {
@@ -270,7 +272,7 @@ const GROUPS = {
   },
   command: {
     'config-file': used('string', '',
-      'YAML or JSON file with the configuration. All other flags and variables are then ignored.', null),
+      'YAML or JSON file with the configuration. It replaces the variables and all flags but --force-new-cluster.', null),
     version: used('bool', 'false', 'Print the versions and exit.', null),
   },
   'service registry': {
@@ -336,6 +338,15 @@ const byName = new Map(FLAGS.map((flag) => [flag.name, flag]));
 
 export function findFlag(name: string): Flag | undefined {
   return byName.get(name);
+}
+
+const PROTECTING_GROUPS = ['security', 'auth', 'backup'];
+const PROTECTING_NAMES =
+  /^(audit-log-|discovery-(insecure|cacert|cert|key|user|password)|(hold-feature-level|console|enable-grpc-gateway|health-check-allow)$)/;
+
+/** Whether the flag keeps somebody out, or keeps data safe. A member does not start with one ignored. */
+export function protects({ name, group, support }: Flag): boolean {
+  return support === 'used' && (PROTECTING_GROUPS.includes(group) || PROTECTING_NAMES.test(name));
 }
 
 /** `max-txn-ops` is `ETCD_MAX_TXN_OPS`. */

@@ -62,8 +62,6 @@ test.each([
   ['--initial-cluster=a=http://a:1,b=http://b:1', /2 members.*odd number/],
   ['--quota-backend-bytes=8589934593', /above 8 GiB/],
   ['--unsafe-no-fsync', /power cut/],
-  ['--peer-cert-allowed-cn=a', /no peer listener uses TLS/],
-  ['--client-crl-file=crl.der', /no client listener uses TLS/],
   ['--feature-gates=PriorityRequest=false', /no effect: lease expiry/],
 ])('%s causes a warning', async (flags, warning) => {
   const { warnings } = await report(`print ${QUIET} ${flags}`);
@@ -124,7 +122,7 @@ test.each([
   ['watch-progress-notify-interval=0', '10m'],
   ['snapshot-catchup-entries=0', '5000'],
   ['auth-token-ttl=0', '300'],
-  ['bcrypt-cost=99', '10'],
+  ['bcrypt-cost=3', '10'],
   ['log-level=WARN', 'warn'],
   ['memory-limit=1GB', '1000000000'],
   ['transport-threads=-1', String(planThreads('auto', thisMachine(Number.POSITIVE_INFINITY))?.count ?? 0)],
@@ -195,16 +193,13 @@ test('config print shows no secret', async () => {
   expect(printed.rows).toContain('discovery-user | flag | u:[redacted]');
 });
 
-test('config check finds misspelled, misplaced and outdated keys', async () => {
-  const path = file(
-    'nmae: a\ncert-file: c\nsocket-options: {reuse: true, reuse-port: true}\ndebug: true\ndiscovery:',
-  );
+test('config check warns of outdated keys', async () => {
+  const path = file('debug: true\ndiscovery:\ndiscovery-fallback: proxy\nproxy: "off"');
   const { warnings } = await report(`check ${path}`);
   expect(warnings.filter((text) => text.includes(path))).toEqual([
-    expect.stringContaining('key nmae '),
-    expect.stringContaining('nest it as client-transport-security.cert-file'),
-    expect.stringContaining('key socket-options.reuse '),
+    expect.stringContaining('no proxy mode'),
     expect.stringContaining('use --log-level=debug instead'),
+    expect.stringContaining('no proxy mode'),
   ]);
   await expect(report(`check ${file('discovery-config: {client: {auth: {token: t}}}')}`)).rejects.toThrow(
     'set username',

@@ -1,5 +1,5 @@
 /** What to use in place of the flags that etcd removed before 3.7. Old deployments still carry them. */
-import { findFlag } from './flags.ts';
+import { type Flag, findFlag, OBSOLETE_FLAGS } from './flags.ts';
 
 const REPLACEMENTS = new Map([
   ['addr', '--advertise-client-urls'],
@@ -24,10 +24,31 @@ const REPLACEMENTS = new Map([
 
 export const NO_PROXY = 'there is no proxy mode, so give clients all endpoints or use a TCP load balancer';
 
+const PROXY_FLAG = /^proxy(-|$)/;
+
+/** Whether `name` is a flag of an earlier etcd release. */
+export function isRemoved(name: string): boolean {
+  return (
+    PROXY_FLAG.test(name) ||
+    name.startsWith('experimental-') ||
+    REPLACEMENTS.has(name) ||
+    OBSOLETE_FLAGS.includes(name)
+  );
+}
+
+function replacementOf(name: string): string | undefined {
+  const graduated = /^experimental-(.+)/.exec(name)?.[1] ?? '';
+  return findFlag(graduated) ? `--${graduated}` : REPLACEMENTS.get(name);
+}
+
+/** The flag that does today what the removed flag `name` did, if one does. */
+export function successorOf(name: string): Flag | undefined {
+  return findFlag(replacementOf(name)?.slice('--'.length) ?? '');
+}
+
 /** Appends advice to `complaint` if `name` is a flag of an earlier etcd release. */
 export function withReplacement(complaint: string, name: string): string {
-  if (/^proxy(-|$)/.test(name)) return `${complaint}: ${NO_PROXY}`;
-  const graduated = /^experimental-(.+)/.exec(name)?.[1] ?? '';
-  const replacement = findFlag(graduated) ? `--${graduated}` : REPLACEMENTS.get(name);
+  if (PROXY_FLAG.test(name)) return `${complaint}: ${NO_PROXY}`;
+  const replacement = replacementOf(name);
   return replacement === undefined ? complaint : `${complaint}: use ${replacement} instead`;
 }

@@ -92,6 +92,6 @@ export class Settings {
   }
 }
 
-function sameValue(a: FlagValue, b: FlagValue): boolean {
+export function sameValue(a: FlagValue, b: FlagValue): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

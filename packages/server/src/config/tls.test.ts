@@ -12,7 +12,7 @@ async function config(line: string, environment: Environment = {}) {
 }
 
 const CLIENT = '--listen-metrics-urls=https://127.0.0.1:1 --cert-file=c --key-file=k';
-const PEER = '--peer-cert-file=c --peer-key-file=k';
+const PEER = '--listen-peer-urls=https://127.0.0.1:2 --peer-cert-file=c --peer-key-file=k';
 
 test.each([
   ['--listen-peer-urls=unixs:///s', 'needs --peer-cert-file'],
@@ -21,9 +21,9 @@ test.each([
   [`${CLIENT} --client-crl-file=r`, 'needs --trusted-ca-file'],
   [`${CLIENT} --client-cert-allowed-hostname=h`, 'needs --trusted-ca-file'],
   [`${PEER} --peer-cert-allowed-cn=n`, 'needs --peer-trusted-ca-file'],
-  ['--peer-auto-tls --peer-client-cert-auth', 'needs --peer-trusted-ca-file'],
+  ['--listen-peer-urls=https://127.0.0.1:2 --peer-auto-tls --peer-client-cert-auth', 'needs --peer-trusted-ca-file'],
   ['--peer-auto-tls --peer-trusted-ca-file=a', 'mutually exclusive'],
-  ['--peer-trusted-ca-file=a --peer-cert-allowed-cn=n --peer-cert-allowed-hostname=h', 'mutually exclusive'],
+  [`${PEER} --peer-trusted-ca-file=a --peer-cert-allowed-cn=n --peer-cert-allowed-hostname=h`, 'mutually exclusive'],
   ['--peer-auto-tls --self-signed-cert-validity=0', 'must be from 1'],
   ['--peer-auto-tls --self-signed-cert-validity=9000', 'must be from 1'],
   ['--tls-min-version=TLS1.1', 'unexpected TLS version "TLS1.1"'],
@@ -57,6 +57,7 @@ test('the keys of a configuration file', () => {
   const files = { 'cert-file': 'c', 'key-file': 'k', 'trusted-ca-file': 'a', 'client-cert-auth': true };
   const document = {
     'listen-metrics-urls': 'https://127.0.0.1:1',
+    'listen-peer-urls': 'https://127.0.0.1:2',
     'tls-max-version': 'TLS1.2',
     'cipher-suites': ['TLS_RSA_WITH_AES_128_CBC_SHA'],
     'client-transport-security': { ...files, 'allowed-cn': ['x', 'y'] },

@@ -132,11 +132,18 @@ function scopeConfig(
   const serverName = (scope === 'peer' && trustedCaFile === null && settings.string('discovery-srv')) || null;
   // A member that listens in plain text may still have to dial members that do not.
   const dials = scope === 'peer' && (keyPair ?? dialKeyPair ?? trustedCaFile ?? serverName) !== null;
-  if (secureUrl === undefined && !dials) {
-    const hasNames = [flags.commonNames, flags.hostnames].some((flag) => settings.strings(flag).length > 0);
-    if (hasNames || settings.string(flags.crl) !== '')
-      warnings.push(`no ${scope} listener uses TLS, so allowed names and the revocation list have no effect`);
-    return null;
+  if (secureUrl === undefined) {
+    // The flags of a caller's certificate need a listener. A member that dials has a use for the others.
+    const needListener = [flags.certAuth, flags.commonNames, flags.hostnames];
+    const idle: string[] = dials ? needListener : [...needListener, flags.crl, flags.ca, flags.cert, flags.auto];
+    const ignored = settings.changed().find(({ name }) => idle.includes(name));
+    if (ignored !== undefined) {
+      throw new ConfigError(
+        `--${ignored.name} would protect nothing, because no ${scope} listener uses TLS: ` +
+          `write https in --${flags.listeners[0]}, or remove it`,
+      );
+    }
+    if (!dials) return null;
   }
 
   const config: TlsConfig = {

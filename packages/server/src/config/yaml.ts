@@ -2,17 +2,20 @@
  * Parses YAML like the Go library that etcd uses. This is a module of its own because a dynamic import of the
  * CommonJS package would lose its named exports in the bundled program.
  */
-import { parse, type Tags, YAMLParseError } from 'yaml';
+import { isScalar, parse, type Tags, YAMLParseError } from 'yaml';
 
-/** @throws Error with line and column. It quotes nothing of the text, which may hold a password. */
-export function parseYaml(text: string): unknown {
+/**
+ * @param mayRepeat whether a map may have this key twice, in which case the last counts
+ * @throws Error with line and column. It quotes nothing of the text, which may hold a password.
+ */
+export function parseYaml(text: string, mayRepeat: (key: string) => boolean): unknown {
   try {
     // In YAML a lone CR ends a line, and so a comment, but the package knows only LF and CRLF.
     return parse(withoutLastSeparator(text.replace(/\r\n?/g, '\n')), {
-      // In YAML 1.1, `yes` and `off` are booleans and 0100 is octal.
+      // In YAML 1.1, `yes` and `off` are booleans. Its 0100 would be 64, which nobody means.
       version: '1.1',
-      customTags: (tags) => tags.filter((tag) => !isTime(tag)).map(withDigitInFloats),
-      uniqueKeys: false,
+      customTags: (tags) => tags.filter((tag) => !isTime(tag) && !isOctal(tag)).map(withDigitInFloats),
+      uniqueKeys: (a, b) => nameOf(a) !== null && nameOf(a) === nameOf(b) && !mayRepeat(nameOf(a)!),
       intAsBigInt: true,
       maxAliasCount: 100,
       logLevel: 'error',
@@ -20,6 +23,15 @@ export function parseYaml(text: string): unknown {
   } catch (error) {
     throw new Error(`not valid YAML: ${describe(error)}`);
   }
+}
+
+/** Null for a merge, and for a key that is no text. */
+function nameOf(key: unknown): string | null {
+  return isScalar(key) && typeof key.value === 'string' ? key.value.toLowerCase() : null;
+}
+
+function isOctal(tag: Tags[number]): boolean {
+  return typeof tag === 'object' && tag.format === 'OCT';
 }
 
 /** Templates often end with a separator. A second document with content stays an error. */

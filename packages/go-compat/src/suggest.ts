@@ -1,12 +1,15 @@
-/** Finds what a mistyped command may have meant. */
+/** Finds what a mistyped command or setting may have meant. */
 
 /** The names that begin with `word`, or are a slip or two away from it. */
 export function similarNames(word: string, names: readonly string[]): string[] {
   const typed = word.toLowerCase();
+  return names.filter((name) => name.startsWith(typed) || isSlipOf(typed, name));
+}
+
+/** Whether `typed` is `name`, or a slip or two away from it. */
+export function isSlipOf(typed: string, name: string): boolean {
   const allowed = typed.length > 5 ? 2 : 1;
-  const isClose = (name: string): boolean =>
-    Math.abs(name.length - typed.length) <= allowed && isWithin(allowed, typed, name);
-  return names.filter((name) => name.startsWith(typed) || isClose(name));
+  return Math.abs(name.length - typed.length) <= allowed && isWithin(allowed, typed, name);
 }
 
 /** Whether so many insertions, deletions, replacements or swaps of neighbours turn `a` into `b`. */
