@@ -56,7 +56,7 @@ groups:
           severity: critical
         annotations:
           summary: "A disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left."
-          description: A full disk ends the member. Enlarge it, or delete files outside the data folder and --wal-dir.
+          description: A full disk stops all writes. Enlarge it, or delete files outside the data folder and --wal-dir.
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*(etcd|quorate).*"}[5m]))) > 0.25

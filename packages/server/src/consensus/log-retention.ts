@@ -1,6 +1,6 @@
 /**
  * Decides which WAL segments can be deleted: those whose entries are durable in the store and that no
- * follower or backup still needs. Those needs give way when the disk fills up, since a full one is fatal.
+ * follower or backup still needs. Those needs give way when the disk fills up, since a full one stops writes.
  *
  * A snapshot marker is written every `snapshotCount` entries. It records where the log may begin, so that a
  * store that is too old for its log can be detected (case 25).

@@ -11,6 +11,7 @@
  *       store/        the key-value store; it and the log share the empty files `pair-*` and `restore-*`
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
  *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
+ *       reserve       room for deletes on a full disk (`../node/disk-reserve.ts`); also in a --wal-dir of its own
  *       restoring     present while a restore is incomplete
  *       forced        present while `--force-new-cluster` is set and has been used
  *       claimed-by-*  refuses a start (`../cluster/claims.ts`)
@@ -27,6 +28,7 @@ export const RESTORE_MARKER = 'restoring';
 export const RESTORE_TAG = /^restore-([0-9a-f]{1,16})-[0-9a-f]{16}$/;
 export const ETCD_GUARD_FILE = 'member';
 export const SPOOL_FOLDER = 'backup-spool';
+export const RESERVE_FILE = 'reserve';
 export const STORE_FOLDER = 'store';
 
 /**

@@ -33,6 +33,8 @@ function setUp(
     onLeaderChange: vi.fn<Member['onLeaderChange']>(),
     confirmRead: vi.fn<Member['confirmRead']>((_deadlineMs, done) => done(null)),
     hasExceededQuota: false,
+    hasDiskRoom: true,
+    network: { connectedSince: (): number | null => 0 },
     limits: { quotaBytes: 1000 * MIB },
     store: { sizes: () => sizes, defragment, hasShortFreeList: isShort },
     log() {},
@@ -45,7 +47,7 @@ function setUp(
     },
   };
   const metrics = new MaintenanceMetrics(env);
-  const disk = { hasRoomForCopy: () => hasRoom, isTight: () => isTight };
+  const disk = { hasRoomForCopy: () => hasRoom, isTight: () => isTight, fitsCopy: () => true };
   new AutoSpace(member as unknown as Member, { defragment: on, disarm: on }, disk, metrics);
   return { env, sizes, member, defragment, metrics, disk };
 }
@@ -166,4 +168,24 @@ test('an alarm that is set by hand right after the first election stays', () => 
   member.alarms().push(noSpace(1n));
   env.advance(10_000);
   expect(member.alarms()).toEqual([noSpace(1n)]);
+});
+
+test('the leader clears the NOSPACE of a member that stays down, but not of one that restarts', () => {
+  const { env, member } = setUp(1, 1, { alarms: [noSpace(2n)] });
+  for (const since of [null, 0, null, 0]) {
+    member.network.connectedSince = () => since;
+    env.advance(4_000);
+  }
+  expect(member.alarms()).toEqual([noSpace(2n)]);
+  member.network.connectedSince = () => null;
+  env.advance(7_000);
+  expect(member.alarms()).toEqual([]);
+});
+
+test('on a full disk the alarm stays, and the file is rewritten if a copy only just fits', () => {
+  const { env, member, defragment } = setUp(30, 20, { alarms: [noSpace(1n)], hasRoom: false });
+  member.hasDiskRoom = false;
+  env.advance(10_000);
+  expect(member.alarms()).toEqual([noSpace(1n)]);
+  expect(defragment).toHaveBeenCalledOnce();
 });

@@ -22,6 +22,8 @@ interface DiskRoom {
   hasRoomForCopy(): boolean;
   /** Whether that room is running out. */
   isTight(): boolean;
+  /** Whether one copy fits, if only just. */
+  fitsCopy(): boolean;
 }
 
 type DefragmentMetrics = Pick<MaintenanceMetrics, 'defragment'>;
@@ -41,6 +43,7 @@ const MIN_GAIN_SHARE = 0.05;
 /** After a rewrite, wait this many times its duration: at most a tenth of the time is spent rewriting. */
 const COOLDOWN_FACTOR = 9;
 const RETRY_MS = 60_000;
+const DOWN_AFTER_MS = 5_000;
 /** Measured in docs/decisions/0018-free-list.md. */
 const SHORT_FREE_LIST_ENTRIES = 10_000;
 /** A file that is opened with this share of the quota needs all its holes, and gets the full list. */
@@ -48,6 +51,7 @@ const FULL_LIST_SHARE = 0.8;
 
 interface SpaceMember extends ActingHost, Pick<ServedMember, 'isRemoved'> {
   readonly hasExceededQuota: boolean;
+  readonly hasDiskRoom: boolean;
 }
 
 /**
@@ -77,6 +81,8 @@ export class AutoSpace {
   /** Resting is for the sake of writes, which an alarm refuses anyway. */
   #alarmEndsCooldown = false;
   #isDisarming = false;
+  /** Of the members with an alarm, as the leader sees them. */
+  readonly #awaySinceMs = new Map<bigint, number>();
 
   constructor(member: SpaceMember, policy: AutoSpacePolicy, disk: DiskRoom, metrics: DefragmentMetrics) {
     this.#metrics = metrics;
@@ -123,12 +129,30 @@ export class AutoSpace {
     const isMostlyUsed = freeBytes < Math.max(MIN_FREE_BYTES, MIN_FREE_SHARE * totalBytes);
     this.#freeSinceMs = isMostlyUsed ? null : (this.#freeSinceMs ?? nowMs);
     const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
+    const wouldFreeDisk = this.#waitsForDisk() && freeBytes >= MIN_GAIN_SHARE * totalBytes && this.#mayCopy();
     const wouldEndAlarm = wouldMakeRoom && this.#alarmed().includes(memberId);
     if (nowMs < this.#nextDefragmentMs) return wouldEndAlarm && this.#alarmEndsCooldown;
     const rank = this.#member.members().filter(({ id }) => id < memberId).length;
     if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
     if (this.#needsFullList(totalBytes, freeBytes)) return true;
-    return wouldEndAlarm || (wouldMakeRoom && freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes);
+    return wouldEndAlarm || wouldFreeDisk || (wouldMakeRoom && freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes);
+  }
+
+  #waitsForDisk(): boolean {
+    return !this.#member.hasDiskRoom && this.#alarmed().includes(this.#member.memberId);
+  }
+
+  /** No room need be left for writes while they are refused. */
+  #mayCopy(): boolean {
+    return this.#waitsForDisk() ? this.#disk.fitsCopy() : this.#disk.hasRoomForCopy();
+  }
+
+  /** Whether a member has been out of reach for longer than a restart takes. */
+  #isDown(memberId: bigint): boolean {
+    const { env, network } = this.#member;
+    const isAway = this.#member.members().some(({ id }) => id === memberId) && network.connectedSince(memberId) === null;
+    if (!isAway) this.#awaySinceMs.delete(memberId);
+    return isAway && env.monotonicMs() - this.#awaySinceMs.getOrInsert(memberId, env.monotonicMs()) >= DOWN_AFTER_MS;
   }
 
   /** The members that have a NOSPACE alarm. */
@@ -172,31 +196,35 @@ export class AutoSpace {
     // The store may wait for a download first. That is no work, and the disk may fill meanwhile.
     const beforeCopy = (): Error | null => {
       startMs = env.monotonicMs();
-      return this.#disk.hasRoomForCopy() ? null : new NoRoomForCopyError();
+      return this.#mayCopy() ? null : new NoRoomForCopyError();
     };
     const refusal = beforeCopy();
     if (refusal !== null) done(refusal);
     else store.defragment(done, beforeCopy);
   }
 
-  /** Only a member knows its own size, so each clears its own alarm. The leader acts for former members. */
+  /**
+   * Only a member knows its own size, so each clears its own alarm. The leader acts for former members, and
+   * for one that is down, whose full disk must not stop the others. If they are full too, they raise their own.
+   */
   #maybeDisarm(): void {
     if (this.#alarmedAtStart === null) return;
     const member = this.#member;
     const alarmed = this.#alarmed();
     const old = this.#alarmedAtStart.filter((memberId) => alarmed.includes(memberId));
     this.#alarmedAtStart = old;
+    if (!member.isLeader || alarmed.length === 0) this.#awaySinceMs.clear();
     const stale = alarmed.find((memberId) => {
       const isOld = old.includes(memberId);
       if (memberId !== member.memberId) {
         const isGone = isOld
           ? member.members().every(({ id }) => id !== memberId)
           : member.isRemoved(memberId);
-        return member.isLeader && isGone;
+        return member.isLeader && (isGone || this.#isDown(memberId));
       }
       // If the member was never full, an operator set the alarm on purpose.
       const wasFull = member.hasExceededQuota || isOld;
-      return wasFull && this.#hasRoom(member.store.sizes().totalBytes);
+      return wasFull && member.hasDiskRoom && this.#hasRoom(member.store.sizes().totalBytes);
     });
     if (stale === undefined) return;
     this.#isDisarming = true;

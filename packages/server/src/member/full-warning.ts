@@ -11,6 +11,11 @@ import { type Space, SpaceFold } from './space.ts';
 const ALL_KEYS = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
 const FOLD = { prefixLength: 0, separator: SLASH, limit: 8, folderDepth: 4 };
 
+const MESSAGES = {
+  quota: 'the database exceeds its quota',
+  disk: 'the disk is nearly full, so writes are refused: delete and compact, or make room on the disk',
+};
+
 export class FullWarning {
   readonly #member: Pick<ActingHost, 'store' | 'limits' | 'log'>;
   #isScanning = false;
@@ -20,10 +25,10 @@ export class FullWarning {
   }
 
   /** The sizes get a line of their own, because a large store takes a while to add up. */
-  log(operation: Operation, caller: Caller | null): void {
+  log(full: keyof typeof MESSAGES, operation: Operation, caller: Caller | null): void {
     const { store, limits } = this.#member;
     const key = firstKey(accessOfOperation(operation) ?? []);
-    this.#member.log('warn', 'the database exceeds its quota', {
+    this.#member.log('warn', MESSAGES[full], {
       'quota-bytes': limits.quotaBytes,
       ...(caller !== null && { user: printable(caller.user) }),
       ...(key !== null && { prefix: printable(prefixOf(key, 2)) }),

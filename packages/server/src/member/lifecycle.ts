@@ -174,9 +174,9 @@ export class MemberLifecycle {
     this.#halt();
     this.#resolveHalted();
     this.checkDrained();
-    const { network, wal, state, folder } = this.#resources;
+    const { reserve, network, wal, state, folder } = this.#resources;
     let failure = error;
-    for (const resource of [network, wal, state.store]) {
+    for (const resource of [reserve, network, wal, state.store]) {
       try {
         await resource.close();
       } catch (cause) {

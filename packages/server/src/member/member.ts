@@ -198,7 +198,7 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
     this.#upkeep = new Upkeep(this, members, this.#stateMonitor);
     this.cluster = new ClusterAdmin(this, members, this.#driver, this.#leaderWatch);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
-    this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
+    this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle, resources.reserve);
     this.#requests = new Requests(this, {
       driver: this.#driver,
       proposals: this.#proposals,
@@ -314,7 +314,12 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
     return this.#requests.isCutOff;
   }
 
-  /** Whether a write has run into this member's quota since start-up. */
+  /** See `DiskReserve.hasRoom`. */
+  get hasDiskRoom(): boolean {
+    return this.#admission.hasDiskRoom;
+  }
+
+  /** Whether a write has run into this member's quota, or into its disk's reserve, since start-up. */
   get hasExceededQuota(): boolean {
     return this.#admission.hasExceededQuota;
   }

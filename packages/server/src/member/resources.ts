@@ -5,6 +5,7 @@ import type { ReplicatedState } from '../apply/state.ts';
 import type { StateHash } from '../apply/state-hash.ts';
 import type { PeersAtStart } from '../cluster/peers.ts';
 import type { DataFolder } from '../data-folder/data-folder.ts';
+import type { DiskReserve } from '../data-folder/disk-reserve.ts';
 import type { Markers } from '../data-folder/markers.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Histogram } from '../telemetry/histogram.ts';
@@ -16,6 +17,7 @@ import type { ActivityMetrics } from './activity-metrics.ts';
 export interface MemberResources extends PeersAtStart {
   readonly identity: MemberIdentity;
   readonly folder: DataFolder;
+  readonly reserve: DiskReserve;
   readonly wal: Wal;
   /** Those beside the log. */
   readonly logMarkers: Markers;

@@ -29,6 +29,7 @@ import { initialPeers, isFounder, plannedCluster } from '../cluster/plan.ts';
 import { Listeners } from '../concurrency/listeners.ts';
 import { limitsOf, type MemberConfig } from '../config/member-config.ts';
 import { type DataFolder, DataFolderError, openDataFolder } from '../data-folder/data-folder.ts';
+import { NO_RESERVE } from '../data-folder/disk-reserve.ts';
 import { Markers } from '../data-folder/markers.ts';
 import type { Logger } from '../env.ts';
 import { NO_FAILPOINTS } from '../failures/failpoints.ts';
@@ -92,6 +93,7 @@ export async function startMember(
   const opened: (() => unknown)[] = [() => folder.release()];
   try {
     failpoint('startAfterLock');
+    const reserve = world.openReserve ? await world.openReserve(folder.directory, folder.walDirectory) : NO_RESERVE;
     const walFailed = new Listeners<Error>();
     const found = hasLog(world.disk, folder.walDirectory);
     const markers = new Markers(world.disk, folder.directory);
@@ -196,6 +198,7 @@ export async function startMember(
     const member = factories.createMember(config, world, {
       identity,
       folder,
+      reserve,
       wal,
       logMarkers,
       hardState,
@@ -220,6 +223,7 @@ export async function startMember(
     });
     // From here on the member closes what was opened.
     opened.length = 0;
+    reserve.watch(() => store.sizes());
     await member.start();
     claims?.start(member);
     return member;

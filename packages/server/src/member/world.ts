@@ -8,6 +8,7 @@ import type { Disk } from '@quorate/wal';
 import type { ClusterWorld } from '../cluster/plan.ts';
 import type { ResolveSrv } from '../cluster/srv-discovery.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
+import type { DiskReserve } from '../data-folder/disk-reserve.ts';
 import type { Network } from '../transport/network.ts';
 import type { NetworkOwner } from '../transport/owner.ts';
 
@@ -23,6 +24,8 @@ export interface World extends ClusterWorld {
   readonly modeOf: (path: string) => number | null;
   /** The free space on a folder's disk, or null if that is unknown. */
   readonly freeDiskBytes?: (folder: string) => number | null;
+  /** Default: writes are not refused before the disk is full. */
+  readonly openReserve?: (dataFolder: string, logFolder: string) => Promise<DiskReserve>;
   /** Told of each new connection of a client. */
   readonly onAccepted?: () => void;
   /** All code is in memory or in an open file, so that a dynamic import needs no file descriptor. */

@@ -1,4 +1,4 @@
-/** Turns writes away when the member is overloaded or full, and raises alarms (sem-013, sem-176). */
+/** Turns writes away when the member is overloaded, or its store or disk is full, and raises alarms (sem-013, sem-176). */
 
 import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
 import { costBytes, type Operation } from '../apply/operations.ts';
@@ -7,6 +7,7 @@ import type { Accounts } from '../config/accounts.ts';
 import { EXPIRY_LIMIT_FACTOR, MAX_APPLY_BACKLOG } from '../consensus/backlog.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import type { ProposalDone, Proposals } from '../consensus/proposals.ts';
+import type { DiskReserve } from '../data-folder/disk-reserve.ts';
 import { DomainError, type Done } from '../errors.ts';
 import type { Caller } from '../operation/access.ts';
 import { FullWarning } from './full-warning.ts';
@@ -24,6 +25,7 @@ export class WriteAdmission {
   readonly #alarms: Alarms;
   readonly #lifecycle: MemberLifecycle;
   readonly #quota: SpaceQuota;
+  readonly #reserve: DiskReserve;
   readonly #warning: FullWarning;
   readonly #maxPendingBytes: number;
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
@@ -34,12 +36,14 @@ export class WriteAdmission {
     proposals: Proposals,
     alarms: Alarms,
     lifecycle: MemberLifecycle,
+    reserve: DiskReserve,
   ) {
     const { memory, limits, store } = member;
     this.#member = member;
     this.#proposals = proposals;
     this.#alarms = alarms;
     this.#lifecycle = lifecycle;
+    this.#reserve = reserve;
     this.#warning = new FullWarning(member);
     this.#quota = new SpaceQuota(limits.quotaBytes, () => store.sizes().totalBytes);
     this.#maxPendingBytes = memory.proposals.maxBytes;
@@ -61,14 +65,21 @@ export class WriteAdmission {
     return this.#alarms.corrupt && operation.kind === 'lease-expire';
   }
 
-  /** @param nowMs monotonic; it may lag */
+  get hasDiskRoom(): boolean {
+    return this.#reserve.hasRoom;
+  }
+
+  /** A disk's reserve counts as a quota too. @param nowMs monotonic; it may lag */
   exceedsQuota(operation: Operation, nowMs: number): boolean {
-    return !this.#quota.fits(costBytes(operation), nowMs);
+    const cost = costBytes(operation);
+    return cost > 0 && !(this.#quota.fits(cost, nowMs) && this.#reserve.fits(cost + this.#proposals.bytes));
   }
 
   /** As `exceedsQuota`, for an operation that has been applied and charged so much. */
   hasFilledQuota(chargedBytes: number, nowMs: number): boolean {
-    return this.#quota.isFullAfter(chargedBytes, nowMs);
+    if (chargedBytes === 0) return false;
+    this.#reserve.count(chargedBytes);
+    return this.#quota.isFullAfter(chargedBytes, nowMs) || !this.#reserve.fits(0);
   }
 
   /** Raises NOSPACE before answering, so that a retry on another member is refused as well. */
@@ -82,7 +93,8 @@ export class WriteAdmission {
     }
     waiting.push(done);
     if (waiting.length > 1) return;
-    this.#warning.log(operation, caller);
+    const fitsDisk = this.#reserve.fits(costBytes(operation) + this.#proposals.bytes);
+    this.#warning.log(fitsDisk ? 'quota' : 'disk', operation, caller);
     this.#raise(memberId, AlarmKind.noSpace, () => {
       for (const waiter of waiting.splice(0)) waiter?.(new DomainError('NO_SPACE'), null);
     });

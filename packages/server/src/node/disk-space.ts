@@ -17,7 +17,7 @@ export const FREE_LIST_DISK_LIMITS = {
 };
 
 /**
- * Whether background work may write a copy of the store to the data folder. A full disk ends the member, so
+ * Whether background work may write a copy of the store to the data folder. A full disk stops all writes, so
  * there must be room for two copies: a defragmentation and a backup can run at the same time.
  */
 export function hasRoomForCopy(member: MemberStatus): boolean {

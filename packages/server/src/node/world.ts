@@ -8,6 +8,7 @@ import { failpointsFrom } from '../failures/failpoints.ts';
 import type { World } from '../member/world.ts';
 import { type Network, NO_PEERS } from '../transport/network.ts';
 import { AcceptShare } from './accept-share.ts';
+import { openDiskReserve } from './disk-reserve.ts';
 import { freeDiskBytes } from './disk-space.ts';
 import { nodeEnv } from './env.ts';
 import { processActions } from './failpoint-actions.ts';
@@ -25,6 +26,7 @@ export function nodeWorld(log: Logger, network: Network = NO_PEERS): World {
     failpoint,
     modeOf: process.platform === 'win32' ? () => null : (path) => statSync(path).mode & 0o777,
     freeDiskBytes,
+    openReserve: (dataFolder, logFolder) => openDiskReserve(env, dataFolder, logFolder),
     inThread: null,
   };
 }

@@ -1,7 +1,6 @@
 /** The faults that `failover.ts` measures on a cluster of three. */
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterMember } from '../cluster/member.ts';
-import type { SmallDisk } from './small-disk.ts';
 
 export interface Scenario {
   readonly name: string;
@@ -9,7 +8,6 @@ export interface Scenario {
   /** Injects the fault. Returns the members that clients can still reach and a function that undoes it. */
   inject(
     cluster: Cluster,
-    disks: ReadonlyMap<string, SmallDisk>,
   ): Promise<{
     readonly reachable: readonly ClusterMember[];
     readonly recover: () => Promise<void>;
@@ -71,24 +69,6 @@ export const SCENARIOS: readonly Scenario[] = [
       await Promise.all(cluster.members.map((member) => member.end('SIGKILL')));
       for (const member of cluster.members) cluster.restart(member);
       return { reachable: cluster.members, recover: async () => {} };
-    },
-  },
-  {
-    name: 'disk of the leader full',
-    times: 2,
-    inject: async (cluster, disks) => {
-      const leader = await cluster.waitForLeader();
-      const disk = disks.get(leader.name);
-      leader.expectEnd();
-      disk?.fill();
-      return {
-        reachable: cluster.members,
-        recover: async () => {
-          disk?.free();
-          await leader.end('SIGKILL');
-          cluster.restart(leader);
-        },
-      };
     },
   },
 ];

@@ -7,13 +7,11 @@
  *
  * Next: `failover-scenarios.ts` for the faults, `failover-report.ts` for the table.
  */
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../cluster/cluster.ts';
 import type { ServerKind } from '../process/server-process.ts';
 import { SCENARIOS, type Scenario } from './failover-scenarios.ts';
 import { Prober } from './prober.ts';
-import { mountTmpfs, type SmallDisk } from './small-disk.ts';
 
 export interface Measurement {
   readonly scenario: string;
@@ -38,14 +36,8 @@ export interface FailoverOptions {
   readonly onMeasured: (measurement: Measurement) => void;
 }
 
-interface Ground {
-  readonly cluster: Cluster;
-  readonly disks: ReadonlyMap<string, SmallDisk>;
-}
-
 const LIMIT_MS = 30_000;
-/** Room for some twenty seconds of the largest writes below, the members' own files included. */
-const DISK_MB = 600;
+const VALUE_BYTES = 64;
 
 /** @returns the reasons for any measurements that could not be made */
 export async function measureFailover(options: FailoverOptions): Promise<string[]> {
@@ -55,13 +47,14 @@ export async function measureFailover(options: FailoverOptions): Promise<string[
     ({ name }) => options.scenarios?.some((part) => name.includes(part)) ?? true,
   );
   for (const scenario of wanted) {
-    const grounds = new Map<ServerKind, Ground>();
+    const clusters = new Map<ServerKind, Cluster>();
     for (let time = 0; time < Math.max(1, Math.round(scenario.times * scale)); time++) {
       for (const kind of kinds) {
         try {
-          const ground = grounds.get(kind) ?? (await begin(kind, scenario));
-          grounds.set(kind, ground);
-          const measured = await once(scenario, ground);
+          const flags = kind === 'etcd-3.4' ? ['--pre-vote=true'] : [];
+          const cluster = clusters.get(kind) ?? (await Cluster.start({ kind, size: 3, flags }));
+          clusters.set(kind, cluster);
+          const measured = await once(scenario, cluster);
           options.onMeasured(measured);
           log(inWords(measured));
           if (measured.damage === null) continue;
@@ -69,46 +62,17 @@ export async function measureFailover(options: FailoverOptions): Promise<string[
           missing.push(`${scenario.name}, ${kind}: ${firstLine((error as Error).message)}`);
           log(`not measured: ${missing.at(-1)}`);
         }
-        await leave(grounds.get(kind), true);
-        grounds.delete(kind);
+        await clusters.get(kind)?.stop({ keepLogs: true });
+        clusters.delete(kind);
       }
     }
-    for (const ground of grounds.values()) await leave(ground, false);
+    for (const cluster of clusters.values()) await cluster.stop({ keepLogs: false });
   }
   return missing;
 }
 
-async function begin(kind: ServerKind, scenario: Scenario): Promise<Ground> {
-  const disks = new Map<string, SmallDisk>();
-  const folderOf = (name: string) => {
-    const disk = mountTmpfs(`${kind}-${name}`, DISK_MB);
-    disks.set(name, disk);
-    return join(disk.folder, name);
-  };
-  try {
-    const cluster = await Cluster.start({
-      kind,
-      size: 3,
-      flags: kind === 'etcd-3.4' ? ['--pre-vote=true'] : [],
-      ...(fillsDisks(scenario) ? { folderOf } : {}),
-    });
-    return { cluster, disks };
-  } catch (error) {
-    for (const disk of disks.values()) disk.unmount();
-    throw error;
-  }
-}
-
-async function leave(ground: Ground | undefined, keepLogs: boolean): Promise<void> {
-  if (ground === undefined) return;
-  // Data on small disks is lost when they are unmounted.
-  await ground.cluster.stop({ keepLogs: keepLogs && ground.disks.size === 0 });
-  for (const disk of ground.disks.values()) disk.unmount();
-}
-
-async function once(scenario: Scenario, { cluster, disks }: Ground): Promise<Measurement> {
-  const valueBytes = fillsDisks(scenario) ? 60_000 : 64;
-  const probers = cluster.members.map((member) => new Prober(member.endpoint, valueBytes));
+async function once(scenario: Scenario, cluster: Cluster): Promise<Measurement> {
+  const probers = cluster.members.map((member) => new Prober(member.endpoint, VALUE_BYTES));
   try {
     await Promise.race([
       Promise.all(probers.map((prober) => prober.untilAnswered(performance.now()))),
@@ -118,14 +82,13 @@ async function once(scenario: Scenario, { cluster, disks }: Ground): Promise<Mea
     ]);
     await sleep(300);
     const beganMs = performance.now();
-    const { reachable, recover } = await scenario.inject(cluster, disks);
+    const { reachable, recover } = await scenario.inject(cluster);
     const asked = probers.filter((prober) => reachable.some((member) => member.endpoint === prober.endpoint));
     const back = await Promise.race([
       Promise.any(asked.map((prober) => prober.untilAnswered(beganMs))),
       sleep(LIMIT_MS, null, { ref: false }),
     ]);
-    // A full disk is noticed only when a new segment or page is needed, so keep writing for a while.
-    await sleep(fillsDisks(scenario) ? 8000 : 1000);
+    await sleep(1000);
     const errors: Record<string, number> = {};
     for (const prober of asked)
       for (const [error, count] of prober.errorsSince(beganMs)) errors[error] = (errors[error] ?? 0) + count;
@@ -172,10 +135,6 @@ export function exitReason(output: string): string {
 
 function firstLine(text: string): string {
   return text.split('\n', 1)[0]!;
-}
-
-function fillsDisks({ name }: Scenario): boolean {
-  return /disk/.test(name);
 }
 
 function inWords({ scenario, kind, backMs, errors, damage }: Measurement): string {
