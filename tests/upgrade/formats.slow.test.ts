@@ -39,6 +39,19 @@ test.each(samples)('the folder $name has its keys, history, leases and users', a
   expect(Number(logged ?? DATA_FORMAT)).toBe(format);
 });
 
+test.each(samples.filter(({ format }) => format < DATA_FORMAT))(
+  'with --hold-feature-level, $name is refused and stays as it is',
+  async ({ name, format }) => {
+    const dataDirectory = unpack(name);
+    const sums = () => execFileSync('sh', ['-c', 'cksum store/* wal/*'], { cwd: dataDirectory }).toString();
+    const before = sums();
+    await expect(startQuorate({ dataDirectory, flags: ['--hold-feature-level'] })).rejects.toThrow(
+      'cannot keep the way back open',
+    );
+    expect([sums(), formatOf(dataDirectory)]).toEqual([before, format]);
+  },
+);
+
 test('an offline tool says that it converts a folder, and one that cannot leaves it to the older release', async () => {
   const folder = unpack('format-2-8d35b32b');
   const path = join(folder, 'store/store-000001.mdb');

@@ -24,10 +24,12 @@ import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/memb
 import { eventually } from '../clients/support/program.ts';
 
 /** The commit that users upgrade from, and its data format. Move it forward with each release. */
-const PREVIOUS = { commit: '8d35b32b32eb194303dac073010b45a802a92f4f', format: 2 };
+const PREVIOUS = { commit: 'dcebb105a6e51bb79d4f633ab50b9ce24363594f', format: 3 };
+const OLDER = { commit: '8d35b32b32eb194303dac073010b45a802a92f4f', format: 2 };
 const OLDEST = { commit: 'f72f5c63d6c1f3ddb3208956e72ac8da0fe820d3', format: 1 };
 const ROOT = new URL('../..', import.meta.url).pathname;
 const REFUSAL = /.*has (data )?format \d+, (but this release|this version) reads.*/;
+const NO_WAY_BACK = /.*cannot keep the way back open.*/;
 const WRITES_PER_STEP = Math.ceil(150 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 
 const CLUSTER = {
@@ -76,11 +78,21 @@ async function makeLeader(cluster: Cluster, member: ClusterMember): Promise<void
   });
 }
 
-async function expectRefusedFolder(cluster: Cluster, member: ClusterMember): Promise<void> {
+async function expectRefusedFolder(cluster: Cluster, member: ClusterMember, refusal: RegExp): Promise<void> {
   cluster.restart(member);
   member.expectEnd();
   await member.ended;
-  expect(member.output()).toMatch(REFUSAL);
+  expect(member.output()).toMatch(refusal);
+}
+
+/** Starts a member once without the flag. The other members hold the level meanwhile. */
+async function convert(cluster: Cluster, member: ClusterMember, command: ServerCommand): Promise<void> {
+  const leading = ['ETCD_HOLD_FEATURE_LEVEL=false', command.program, ...command.leading];
+  member.command = { program: 'env', leading };
+  cluster.restart(member);
+  await cluster.waitUntilServing([member]);
+  await member.end('SIGTERM');
+  member.command = command;
 }
 
 /** A stopped member leaves, and joins with an empty folder. */
@@ -100,11 +112,14 @@ async function rejoin(cluster: Cluster, member: ClusterMember, world?: World): P
 /** A member whose state hash differs from the others' says so, and stops. */
 function expectAgreement(cluster: Cluster): void {
   for (const member of cluster.members)
-    expect(member.output().replace(REFUSAL, '')).not.toMatch(/"level":"fatal"|differ in|differs from/);
+    expect(member.output().replace(REFUSAL, '').replace(NO_WAY_BACK, '')).not.toMatch(
+      /"level":"fatal"|differ in|differs from/,
+    );
 }
 
 test.skipIf(!hasHistory).each([
   ['the previous release', PREVIOUS],
+  ['format 2', OLDER],
   ['the oldest format', OLDEST],
 ])('a rolling upgrade from %s and the way back lose nothing', async (_, { commit, format }) => {
   const previous = build(commit);
@@ -121,8 +136,12 @@ test.skipIf(!hasHistory).each([
           // A killed member leaves entries in its log for the other build to replay.
           await member.end(index === 1 ? 'SIGKILL' : 'SIGTERM');
           member.command = command;
+          if (command !== previous && format < DATA_FORMAT) {
+            await expectRefusedFolder(cluster, member, NO_WAY_BACK);
+            await convert(cluster, member, command);
+          }
           if (command === previous && format < DATA_FORMAT) {
-            await expectRefusedFolder(cluster, member);
+            await expectRefusedFolder(cluster, member, REFUSAL);
             await rejoin(cluster, member, world);
           } else cluster.restart(member);
           await cluster.waitUntilServing([member]);

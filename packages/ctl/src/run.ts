@@ -4,6 +4,7 @@
  * Nothing here ends the process; `main.ts` does, and tests call `run` directly.
  */
 import { ClientError } from '@quorate/client/core';
+import { similarNames } from '@quorate/go-compat/flags';
 import { FlagError, type FlagSpecs, FlagValues, parseFlags } from './args/flags.ts';
 import { describeEnvironment, globalFlags, withEnvironment } from './args/globals.ts';
 import { entries, PROGRAM } from './catalog/catalog.ts';
@@ -15,7 +16,6 @@ import { CommandError, callErrorText, ExitCode, systemErrorText } from './exit.t
 import type { Io } from './io/io.ts';
 import { painter } from './output/terminal.ts';
 import { quote } from './text/go-values.ts';
-import { similarNames } from '@quorate/go-compat/flags';
 
 const PROGRAM_FLAGS: FlagSpecs = { version: { type: 'bool', default: 'false', help: 'print the version' } };
 

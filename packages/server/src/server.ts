@@ -111,7 +111,11 @@ async function serve(
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
     checkRunning(member);
-    const disk = { hasRoomForCopy: () => hasRoomForCopy(member), isTight: () => isDiskTight(member), fitsCopy: () => !wouldCopyFillDisk(member) };
+    const disk = {
+      hasRoomForCopy: () => hasRoomForCopy(member),
+      isTight: () => isDiskTight(member),
+      fitsCopy: () => !wouldCopyFillDisk(member),
+    };
     const space = new AutoSpace(member, config.autoSpace, disk, services.maintenanceMetrics);
     void member.halted.then(() => space.stop());
     const diagnostics = await startDiagnostics(member, services, config);

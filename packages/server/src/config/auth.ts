@@ -53,7 +53,8 @@ function parseTokenOptions(text: string): JwtOptions | null {
     const [name = '', value, ...rest] = pair.split('=');
     if (value === undefined || rest.length > 0 || options.has(name))
       throw new Error('options are written name=value, each name once');
-    if (!JWT_OPTIONS.includes(name)) throw new Error(`the options are ${JWT_OPTIONS.join(', ')}, not "${name}"`);
+    if (!JWT_OPTIONS.includes(name))
+      throw new Error(`the options are ${JWT_OPTIONS.join(', ')}, not "${name}"`);
     options.set(name, value);
   }
   const algorithm = options.get('sign-method') ?? '';

@@ -68,7 +68,8 @@ export function checkStrayVariables(environment: Environment, isSet: (flag: stri
       const variables = meant.map((flag) => variableOf(flag.name)).join(' or ');
       throw new ConfigError(`${variable} is not read and protects nothing: set ${variables}, or unset it`);
     }
-    if (prefix === 'ETCD') warnings.push(withReplacement(`unrecognized environment variable ${variable}`, name));
+    if (prefix === 'ETCD')
+      warnings.push(withReplacement(`unrecognized environment variable ${variable}`, name));
   }
   return warnings;
 }
@@ -79,6 +80,8 @@ function protectionsLike(name: string): Flag[] {
   // Only some flags of the client port begin with `client-`, which is easy to get wrong.
   const bare = (text: string): string => text.replace(/^client-/, '');
   return FLAGS.filter(protects).filter((flag) =>
-    successor === undefined ? isSlipOf(bare(name), bare(flag.name)) || isSlipOf(name, flag.name) : flag === successor,
+    successor === undefined
+      ? isSlipOf(bare(name), bare(flag.name)) || isSlipOf(name, flag.name)
+      : flag === successor,
   );
 }

@@ -336,7 +336,10 @@ describe('the configuration file', () => {
 
   test('takes durations as flags do, and a padded number as decimal', async () => {
     const path = file('grpc-keepalive-min-time: 7s\nmax-txn-ops: 0100');
-    expect(await config(['--config-file', path])).toMatchObject({ keepalive: { minTimeMs: 7000 }, maxTxnOps: 100 });
+    expect(await config(['--config-file', path])).toMatchObject({
+      keepalive: { minTimeMs: 7000 },
+      maxTxnOps: 100,
+    });
   });
 
   test.each([

@@ -31,9 +31,12 @@ test('every flag can stand in the file under its own name', () => {
   }
 });
 
-test.each(['client-crl-file: r', '  crl-file: r', 'Client-CRL-File: r'])('%j names a revocation list', async (line) => {
-  expect((await load(SECURE + line)).tls.client).toMatchObject({ crlFile: 'r', trustedCaFile: 'a' });
-});
+test.each(['client-crl-file: r', '  crl-file: r', 'Client-CRL-File: r'])(
+  '%j names a revocation list',
+  async (line) => {
+    expect((await load(SECURE + line)).tls.client).toMatchObject({ crlFile: 'r', trustedCaFile: 'a' });
+  },
+);
 
 test.each([
   ['client-crl-flie: r', 'did you mean client-crl-file?'],
@@ -84,9 +87,12 @@ test.each([
 });
 
 test("other programs' variables do not", async () => {
-  const names = 'ETCD_SERVICE_HOST ETCD_PORT ETCD_CA_CERT_FILE ETCD_CERT ETCD_KEY ETCD_HOST QUORATE_DIR QUORATE_PORT';
+  const names =
+    'ETCD_SERVICE_HOST ETCD_PORT ETCD_CA_CERT_FILE ETCD_CERT ETCD_KEY ETCD_HOST QUORATE_DIR QUORATE_PORT';
   const environment = Object.fromEntries(names.split(' ').map((name) => [name, 'x']));
-  expect((await load(null, [], environment)).warnings).toContain('unrecognized environment variable ETCD_PORT');
+  expect((await load(null, [], environment)).warnings).toContain(
+    'unrecognized environment variable ETCD_PORT',
+  );
 });
 
 test.each([

@@ -21,9 +21,15 @@ test.each([
   [`${CLIENT} --client-crl-file=r`, 'needs --trusted-ca-file'],
   [`${CLIENT} --client-cert-allowed-hostname=h`, 'needs --trusted-ca-file'],
   [`${PEER} --peer-cert-allowed-cn=n`, 'needs --peer-trusted-ca-file'],
-  ['--listen-peer-urls=https://127.0.0.1:2 --peer-auto-tls --peer-client-cert-auth', 'needs --peer-trusted-ca-file'],
+  [
+    '--listen-peer-urls=https://127.0.0.1:2 --peer-auto-tls --peer-client-cert-auth',
+    'needs --peer-trusted-ca-file',
+  ],
   ['--peer-auto-tls --peer-trusted-ca-file=a', 'mutually exclusive'],
-  [`${PEER} --peer-trusted-ca-file=a --peer-cert-allowed-cn=n --peer-cert-allowed-hostname=h`, 'mutually exclusive'],
+  [
+    `${PEER} --peer-trusted-ca-file=a --peer-cert-allowed-cn=n --peer-cert-allowed-hostname=h`,
+    'mutually exclusive',
+  ],
   ['--peer-auto-tls --self-signed-cert-validity=0', 'must be from 1'],
   ['--peer-auto-tls --self-signed-cert-validity=9000', 'must be from 1'],
   ['--tls-min-version=TLS1.1', 'unexpected TLS version "TLS1.1"'],

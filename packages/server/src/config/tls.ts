@@ -135,7 +135,9 @@ function scopeConfig(
   if (secureUrl === undefined) {
     // The flags of a caller's certificate need a listener. A member that dials has a use for the others.
     const needListener = [flags.certAuth, flags.commonNames, flags.hostnames];
-    const idle: string[] = dials ? needListener : [...needListener, flags.crl, flags.ca, flags.cert, flags.auto];
+    const idle: string[] = dials
+      ? needListener
+      : [...needListener, flags.crl, flags.ca, flags.cert, flags.auto];
     const ignored = settings.changed().find(({ name }) => idle.includes(name));
     if (ignored !== undefined) {
       throw new ConfigError(

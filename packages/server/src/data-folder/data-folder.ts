@@ -11,7 +11,8 @@
  *       store/        the key-value store; it and the log share the empty files `pair-*` and `restore-*`
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
  *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
- *       reserve       room for deletes on a full disk (`../node/disk-reserve.ts`); also in a --wal-dir of its own
+ *       reserve       room for deletes on a full disk (`../node/disk-reserve.ts`); also in a --wal-dir of its
+ *                     own
  *       restoring     present while a restore is incomplete
  *       forced        present while `--force-new-cluster` is set and has been used
  *       claimed-by-*  refuses a start (`../cluster/claims.ts`)
@@ -56,7 +57,13 @@ export interface DataFolder {
 }
 
 export type DataFolderProblem =
-  'locked' | 'made-by-etcd' | 'inconsistent' | 'newer-format' | 'wrong-cluster' | 'newer-cluster';
+  | 'locked'
+  | 'made-by-etcd'
+  | 'inconsistent'
+  | 'newer-format'
+  | 'wrong-cluster'
+  | 'newer-cluster'
+  | 'no-way-back';
 
 /** The folder cannot be used. The message is meant for the operator. */
 export class DataFolderError extends Error {

@@ -135,7 +135,9 @@ export class AutoSpace {
     const rank = this.#member.members().filter(({ id }) => id < memberId).length;
     if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
     if (this.#needsFullList(totalBytes, freeBytes)) return true;
-    return wouldEndAlarm || wouldFreeDisk || (wouldMakeRoom && freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes);
+    return (
+      wouldEndAlarm || wouldFreeDisk || (wouldMakeRoom && freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes)
+    );
   }
 
   #waitsForDisk(): boolean {
@@ -150,9 +152,13 @@ export class AutoSpace {
   /** Whether a member has been out of reach for longer than a restart takes. */
   #isDown(memberId: bigint): boolean {
     const { env, network } = this.#member;
-    const isAway = this.#member.members().some(({ id }) => id === memberId) && network.connectedSince(memberId) === null;
+    const isAway =
+      this.#member.members().some(({ id }) => id === memberId) && network.connectedSince(memberId) === null;
     if (!isAway) this.#awaySinceMs.delete(memberId);
-    return isAway && env.monotonicMs() - this.#awaySinceMs.getOrInsert(memberId, env.monotonicMs()) >= DOWN_AFTER_MS;
+    return (
+      isAway &&
+      env.monotonicMs() - this.#awaySinceMs.getOrInsert(memberId, env.monotonicMs()) >= DOWN_AFTER_MS
+    );
   }
 
   /** The members that have a NOSPACE alarm. */
@@ -205,7 +211,8 @@ export class AutoSpace {
 
   /**
    * Only a member knows its own size, so each clears its own alarm. The leader acts for former members, and
-   * for one that is down, whose full disk must not stop the others. If they are full too, they raise their own.
+   * for one that is down, whose full disk must not stop the others. If they are full too, they raise their
+   * own.
    */
   #maybeDisarm(): void {
     if (this.#alarmedAtStart === null) return;

@@ -198,7 +198,13 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
     this.#upkeep = new Upkeep(this, members, this.#stateMonitor);
     this.cluster = new ClusterAdmin(this, members, this.#driver, this.#leaderWatch);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
-    this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle, resources.reserve);
+    this.#admission = new WriteAdmission(
+      this,
+      this.#proposals,
+      state.alarms,
+      this.#lifecycle,
+      resources.reserve,
+    );
     this.#requests = new Requests(this, {
       driver: this.#driver,
       proposals: this.#proposals,

@@ -57,6 +57,7 @@ import {
   originOf,
 } from './recovery.ts';
 import type { MemberResources } from './resources.ts';
+import { checkLevelIsHeld, checkNoConversion } from './way-back.ts';
 import type { World } from './world.ts';
 
 /** Lets the simulator substitute instrumented or deliberately broken components. */
@@ -93,7 +94,10 @@ export async function startMember(
   const opened: (() => unknown)[] = [() => folder.release()];
   try {
     failpoint('startAfterLock');
-    const reserve = world.openReserve ? await world.openReserve(folder.directory, folder.walDirectory) : NO_RESERVE;
+    if (config.holdFeatureLevel) checkNoConversion(world.disk, folder);
+    const reserve = world.openReserve
+      ? await world.openReserve(folder.directory, folder.walDirectory)
+      : NO_RESERVE;
     const walFailed = new Listeners<Error>();
     const found = hasLog(world.disk, folder.walDirectory);
     const markers = new Markers(world.disk, folder.directory);
@@ -225,6 +229,11 @@ export async function startMember(
     opened.length = 0;
     reserve.watch(() => store.sizes());
     await member.start();
+    if (config.holdFeatureLevel) {
+      // Only now has it applied the log, which may have raised the level.
+      opened.push(() => member.stop());
+      checkLevelIsHeld(member.featureLevel);
+    }
     claims?.start(member);
     return member;
   } catch (error) {

@@ -7,8 +7,8 @@ import type { Backend } from '@quorate/mvcc';
 import type { Disk } from '@quorate/wal';
 import type { ClusterWorld } from '../cluster/plan.ts';
 import type { ResolveSrv } from '../cluster/srv-discovery.ts';
-import type { Failpoint } from '../failures/failpoints.ts';
 import type { DiskReserve } from '../data-folder/disk-reserve.ts';
+import type { Failpoint } from '../failures/failpoints.ts';
 import type { Network } from '../transport/network.ts';
 import type { NetworkOwner } from '../transport/owner.ts';
 

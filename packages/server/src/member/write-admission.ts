@@ -1,4 +1,7 @@
-/** Turns writes away when the member is overloaded, or its store or disk is full, and raises alarms (sem-013, sem-176). */
+/**
+ * Turns writes away when the member is overloaded, or its store or disk is full, and raises alarms (sem-013,
+ * sem-176).
+ */
 
 import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
 import { costBytes, type Operation } from '../apply/operations.ts';

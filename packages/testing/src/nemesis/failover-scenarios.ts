@@ -6,9 +6,7 @@ export interface Scenario {
   readonly name: string;
   readonly times: number;
   /** Injects the fault. Returns the members that clients can still reach and a function that undoes it. */
-  inject(
-    cluster: Cluster,
-  ): Promise<{
+  inject(cluster: Cluster): Promise<{
     readonly reachable: readonly ClusterMember[];
     readonly recover: () => Promise<void>;
   }>;
