@@ -45,12 +45,14 @@ test('a feature is refused until every member offers its level, also while one i
   expect(cluster.member('a').clusterVersion).toBe('3.7.0');
 });
 
-test('the level outlasts restarts, a late proposal and a member that holds it afterwards', async () => {
+test('the level outlasts restarts and a late proposal, and a member that would hold it afterwards is refused', async () => {
   const cluster = new SimCluster(2, NAMES);
   await cluster.bootstrap();
   await cluster.eventually(() => levels(cluster).every((level) => level === FEATURE_LEVEL));
   await cluster.propose(await cluster.leader(), { kind: 'cluster-version', version: '3.7.0' });
-  for (const name of NAMES) await restart(cluster, name, true);
+  await expect(restart(cluster, 'a', true)).rejects.toThrow('comes too late');
+  await cluster.start('a');
+  for (const name of NAMES) await restart(cluster, name);
   await cluster.pass(6_000);
   expect(levels(cluster)).toEqual(NAMES.map(() => FEATURE_LEVEL));
 });
