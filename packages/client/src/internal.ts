@@ -11,11 +11,13 @@ export { compare, op } from './kv/txn.ts';
 export { type ListingRead, type ListingReader, listedRange, readListing } from './recipes/listing.ts';
 export {
   MAX_QUEUE_BATCH,
+  type ProcedureDecision,
   type ProcedureFound,
   type ProcedureRead,
   type ProcedureRecord,
   type ProcedureResult,
   procedureOf,
+  type Reading,
 } from './recipes/procedures.ts';
 export { itemToJson } from './recipes/queue/json.ts';
 export {

@@ -8,6 +8,7 @@
  * new one needs a feature level.
  */
 import type { CounterAdd, QueueAck, QueueClaim, QueueDelivery, RunRequest } from '@quorate/proto';
+import type { Bytes } from '../base/bytes.ts';
 
 /** Every name in a procedure is what follows the request's `key`. */
 export interface ProcedureRead {
@@ -22,6 +23,8 @@ export interface ProcedureRecord {
   readonly name: string;
   /** Empty unless values are wanted. */
   readonly text: string;
+  /** The same as bytes. */
+  readonly value: Uint8Array;
   readonly version: number;
   readonly modRevision: number;
   readonly lease: bigint;
@@ -38,16 +41,18 @@ export interface ProcedureResult {
   readonly deliveries?: readonly QueueDelivery[];
 }
 
-export interface ProcedureDecision {
+export interface ProcedureDecision<Result = ProcedureResult> {
   /** The writes are right as long as these keys have these revisions. A missing key has 0. */
   readonly unchanged: readonly (readonly [name: string, modRevision: number])[];
-  /** A null text deletes the key. */
-  readonly writes: readonly (readonly [name: string, text: string | null, lease?: bigint])[];
-  readonly result: ProcedureResult;
+  /** A null value deletes the key. */
+  readonly writes: readonly (readonly [name: string, value: Bytes | null, lease?: bigint])[];
+  readonly result: Result;
 }
 
 /** Yields lists of reads, which all see one revision. */
-export type Procedure = Generator<readonly ProcedureRead[], ProcedureDecision, readonly ProcedureFound[]>;
+export type Reading<Result> = Generator<readonly ProcedureRead[], Result, readonly ProcedureFound[]>;
+
+export type Procedure<Result = ProcedureResult> = Reading<ProcedureDecision<Result>>;
 
 /** An ack deletes three keys of each item, and these must fit in etcd's 128 operations of a transaction. */
 export const MAX_QUEUE_BATCH = 40;
@@ -136,10 +141,7 @@ function* ackItems(ack: QueueAck): Procedure {
  * Usually all items up to the cursor are claimed, which two counts show. The search then starts behind it,
  * and costs the same however many items are being worked on.
  */
-function* findUnclaimed(
-  cursor: string,
-  wanted: number,
-): Generator<readonly ProcedureRead[], ProcedureRecord[], readonly ProcedureFound[]> {
+function* findUnclaimed(cursor: string, wanted: number): Reading<ProcedureRecord[]> {
   const behind = QUEUE_ITEM_ID.test(cursor) ? `${cursor}\0` : '\0';
   const [earlyItems, earlyClaims, allClaims] = yield [
     { name: ITEMS, end: ITEMS + behind, wants: 'count' },

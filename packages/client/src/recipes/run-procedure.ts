@@ -1,13 +1,22 @@
 /** Runs a procedure of `procedures.ts`: on a member if it can, and otherwise here, with a transaction. */
 
-import { type RunRequest, services } from '@quorate/proto';
+import { type RunRequest, type RunResponse, services } from '@quorate/proto';
 import { toBytes } from '../base/bytes.ts';
 import { ClientError, localError } from '../base/errors.ts';
+import type { AbortOptions, CallOptions } from '../base/options.ts';
 import { between } from '../base/range.ts';
 import { hasCode, isHistoryLost, unlessAborted } from '../base/waiting.ts';
-import { compare, type Op, op } from '../kv/txn.ts';
+import type { Kv } from '../kv/kv.ts';
+import { type Comparison, compare, type Op, op } from '../kv/txn.ts';
 import { countRead, keysRead, type RecipeClient } from './client.ts';
-import { type ProcedureFound, type ProcedureRead, type ProcedureResult, procedureOf } from './procedures.ts';
+import {
+  type Procedure,
+  type ProcedureDecision,
+  type ProcedureFound,
+  type ProcedureRead,
+  type ProcedureResult,
+  procedureOf,
+} from './procedures.ts';
 
 export interface ProcedureCall extends Partial<Omit<RunRequest, 'key'>> {
   readonly key: string;
@@ -23,6 +32,9 @@ const { Run } = services['quoratepb.Recipes'];
 /** A server without the service is asked again after this time, since it may have been upgraded. */
 const ASK_AGAIN_MS = 60_000;
 
+/** The most operations that etcd takes in one transaction. */
+const MAX_READS = 128;
+
 /** For each group of clients, when a server last lacked it. */
 const refusedAtMs = new WeakMap<object, number>();
 
@@ -31,13 +43,25 @@ export async function runOnMember(
   client: RecipeClient,
   call: ProcedureCall,
 ): Promise<ProcedureOutcome | null> {
+  const response = await askMember(client, call);
+  if (response === null) return null;
+  const { header, sum, deliveries } = response;
+  return { revision: Number(header?.revision), sum: Number(sum), deliveries };
+}
+
+/** Like `runOnMember`, with the response as it came. */
+export async function askMember(
+  client: RecipeClient,
+  call: ProcedureCall,
+  options: CallOptions = {},
+): Promise<RunResponse | null> {
   const group = client.group ?? client;
   if (performance.now() - (refusedAtMs.get(group) ?? -ASK_AGAIN_MS) < ASK_AGAIN_MS) return null;
   try {
     const request = { ...call, key: toBytes(call.key) };
-    const { header, refusal, sum, deliveries } = await client.kv.rpc.unary(Run, request, 'write', {});
-    checkRefusal(call, refusal);
-    return { revision: Number(header?.revision), sum: Number(sum), deliveries };
+    const response = await client.kv.rpc.unary(Run, request, 'write', options);
+    checkRefusal(call, response.refusal);
+    return response;
   } catch (error) {
     // This lasts only for an upgrade, or for the first moments of a new cluster.
     if (hasCode(error, 'NOT_CAPABLE')) return null;
@@ -59,9 +83,31 @@ export async function runInClient(
   ...alongside: readonly Op[]
 ): Promise<ProcedureOutcome | null> {
   const { key, ...chosen } = call;
-  const procedure = procedureOf(chosen)!;
+  const decision = await decideInClient(kv, key, procedureOf(chosen)!, { signal });
+  if (decision === null) return null;
+  const { result, revision } = decision;
+  checkRefusal(call, result.refusal);
+  if (decision.writes.length === 0) return { ...result, revision };
+  const { conditions, ops } = asTransaction(key, decision);
+  const { succeeded, header } = await kv
+    .txn()
+    .if(...conditions)
+    .do(...ops, ...alongside)
+    .commit();
+  return succeeded ? { ...result, revision: header.revision } : null;
+}
+
+/** Makes the reads of a procedure. @returns null if a compaction has taken their revision away */
+export async function decideInClient<Result>(
+  kv: Kv,
+  key: string,
+  procedure: Procedure<Result>,
+  { signal }: AbortOptions,
+): Promise<(ProcedureDecision<Result> & { readonly revision: number }) | null> {
   let revision = 0;
   const find = async (reads: readonly ProcedureRead[]): Promise<ProcedureFound[]> => {
+    if (reads.length > MAX_READS)
+      return [...(await find(reads.slice(0, MAX_READS))), ...(await find(reads.slice(MAX_READS)))];
     const gets = reads.map(({ name, end, limit = 0, wants }) =>
       op.get(end === undefined ? key + name : between(key + name, key + end), {
         revision,
@@ -75,9 +121,10 @@ export async function runInClient(
     revision ||= found.header.revision;
     return reads.map((_, at) => ({
       count: countRead(found, at),
-      records: keysRead(found, at).map(({ name, text, version, modRevision, lease }) => ({
+      records: keysRead(found, at).map(({ name, text, value, version, modRevision, lease }) => ({
         name: name.slice(key.length),
         text,
+        value,
         version,
         modRevision,
         lease,
@@ -91,22 +138,21 @@ export async function runInClient(
     if (isHistoryLost(error)) return null;
     throw error;
   }
-  const { unchanged, writes, result } = step.value;
-  checkRefusal(call, result.refusal);
-  if (writes.length === 0) return { ...result, revision };
-  const { succeeded, header } = await kv
-    .txn()
-    .if(...unchanged.map(([name, modRevision]) => compare.modRevision(key + name, '=', modRevision)))
-    .do(
-      ...writes.map(([name, text, lease = 0n]) =>
-        text === null ? op.delete(key + name) : op.put(key + name, text, { lease }),
-      ),
-      ...alongside,
-    )
-    .commit();
-  return succeeded ? { ...result, revision: header.revision } : null;
+  return { ...step.value, revision };
 }
 
-function checkRefusal({ key }: ProcedureCall, refusal = ''): void {
+export function asTransaction(
+  key: string,
+  { unchanged, writes }: ProcedureDecision<unknown>,
+): { conditions: Comparison[]; ops: Op[] } {
+  return {
+    conditions: unchanged.map(([name, modRevision]) => compare.modRevision(key + name, '=', modRevision)),
+    ops: writes.map(([name, value, lease = 0n]) =>
+      value === null ? op.delete(key + name) : op.put(key + name, value, { lease }),
+    ),
+  };
+}
+
+export function checkRefusal({ key }: ProcedureCall, refusal = ''): void {
   if (refusal !== '') throw localError('INVALID_ARGUMENT', `${key} ${refusal}`);
 }

@@ -59,6 +59,7 @@ const TABLE = [
 
 export type Operation = ReturnType<(typeof TABLE)[number]['read']>;
 
+// biome-ignore lint/suspicious/noConfusingVoidType: A definition without an outcome returns nothing.
 export type AnyDefinition = Definition<Operation, OperationState, Outcome | void>;
 
 /** The compiler checks here that each row uses only state that exists, and gives an outcome that is known. */

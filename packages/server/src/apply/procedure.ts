@@ -1,13 +1,15 @@
 /** Runs a recipe's procedure within one entry. `@quorate/client` defines the procedures. */
 
 import {
+  type ProcedureDecision,
   type ProcedureFound,
   type ProcedureRead,
   type ProcedureRecord,
   procedureOf,
+  type Reading,
 } from '@quorate/client/internal';
 import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
-import { RunRequest } from '@quorate/proto';
+import { EMPTY_BYTES, RunRequest } from '@quorate/proto';
 import { DomainError } from '../errors.ts';
 import type { Members } from '../membership/members.ts';
 import { type Access, read, write } from '../operation/access.ts';
@@ -57,24 +59,42 @@ function* applyProcedure(
   const { transaction } = entry;
   const procedure = procedureOf(request);
   if (procedure === null) throw new DomainError('NOT_CAPABLE');
-  let step = procedure.next();
-  while (!step.done) {
-    const found: ProcedureFound[] = [];
-    for (const each of step.value) found.push(yield* find(transaction, request.key, each));
-    step = procedure.next(found);
-  }
-  const { writes, result } = step.value;
+  const { writes, result } = yield* decide(transaction, request.key, procedure);
   for (const [, , lease = 0n] of writes)
     if (lease !== 0n && !leases.exists(lease)) throw new DomainError('LEASE_NOT_FOUND');
   const repeated = result.deliveries?.filter(({ attempt }) => attempt > FREE_DELIVERIES).length ?? 0;
   if (repeated > 0 && members.hasFeature('charged-claims'))
     entry.charge(repeated * (PUT_BYTES + request.key.length));
-  for (const [name, text, lease = 0n] of writes) {
-    const key = keyOf(request.key, name);
-    if (text === null) transaction.deleteRange({ key, end: null });
-    else transaction.put(key, Buffer.from(text), lease);
-  }
+  carryOut(transaction, request.key, writes);
   return { kind: 'procedure', revision: currentRevision(transaction), result };
+}
+
+/** Makes the reads of a procedure, whose names follow `root`. */
+export function* decide<Decision>(
+  transaction: WriteTransaction,
+  root: Uint8Array,
+  procedure: Reading<Decision>,
+): Steps<Decision> {
+  let step = procedure.next();
+  while (!step.done) {
+    const found: ProcedureFound[] = [];
+    for (const each of step.value) found.push(yield* find(transaction, root, each));
+    step = procedure.next(found);
+  }
+  return step.value;
+}
+
+/** The caller has checked their leases. */
+export function carryOut(
+  transaction: WriteTransaction,
+  root: Uint8Array,
+  writes: ProcedureDecision['writes'],
+): void {
+  for (const [name, value, lease = 0n] of writes) {
+    const key = keyOf(root, name);
+    if (value === null) transaction.deleteRange({ key, end: null });
+    else transaction.put(key, typeof value === 'string' ? Buffer.from(value) : value, lease);
+  }
 }
 
 /** A queue's procedures touch only keys whose name after its prefix begins with a lower-case letter. */
@@ -95,6 +115,8 @@ function* find(
     // The record of a single key would have to be loaded to tell its key.
     name: end === undefined ? name : keyText(record.key).slice(root.length),
     text: wants === 'values' ? keyText(record.value) : '',
+    // A record lends its bytes only until the transaction yields.
+    value: wants === 'values' ? new Uint8Array(record.value) : EMPTY_BYTES,
     version: record.version,
     modRevision: record.modRevision,
     lease: record.lease,
@@ -114,7 +136,7 @@ function* find(
   return { count, records: records.map(toRecord) };
 }
 
-function keyOf(root: Uint8Array, name: string): Uint8Array {
+export function keyOf(root: Uint8Array, name: string): Uint8Array {
   if (name === '') return root;
   const key = Buffer.allocUnsafe(root.length + Buffer.byteLength(name));
   key.set(root);
