@@ -49,6 +49,9 @@ importers:
       age-encryption:
         specifier: ^0.4.0
         version: 0.4.0
+      diff:
+        specifier: ^10.0.1
+        version: 10.0.1
       dns-packet:
         specifier: ^5.6.1
         version: 5.6.1
@@ -251,6 +254,9 @@ importers:
       '@quorate/proto':
         specifier: workspace:^
         version: link:../proto
+      diff:
+        specifier: ^10.0.1
+        version: 10.0.1
       valibot:
         specifier: ^1.6.0
         version: 1.6.0(typescript@7.1.2)
@@ -297,9 +303,6 @@ importers:
       axe-core:
         specifier: ^4.14.2
         version: 4.14.2
-      diff:
-        specifier: ^10.0.1
-        version: 10.0.1
       lucide-preact:
         specifier: ^1.74.0
         version: 1.74.0(preact@11.3.1)

@@ -16,16 +16,19 @@ import type { VNode } from 'preact';
 import { useEffect, useErrorBoundary } from 'preact/hooks';
 import { Login } from './access/login.tsx';
 import { AccessPage } from './access/page.tsx';
+import { Outage } from './cluster/outage.tsx';
 import { ClusterPage } from './cluster/page.tsx';
 import { CoordinationPage } from './coordination/page.tsx';
 import { HistoryPage } from './history.tsx';
 import icon from './icon.svg';
 import { KeysPage } from './keys/page.tsx';
+import { lastWords, wouldLoseWork } from './lib/leaving.ts';
+import { loggedInUser } from './lib/login.ts';
 import { choose, language, t, theme } from './lib/preferences.ts';
 import { link, route } from './lib/route.ts';
-import { current, health, logOut } from './lib/session.ts';
+import { current, health, logOut, site } from './lib/session.ts';
 import { LivePage } from './live.tsx';
-import { Dialogs } from './ui/dialog.tsx';
+import { ask, Dialogs } from './ui/dialog.tsx';
 import { Badge, Button, Failure, Notice } from './ui/parts.tsx';
 
 type Page = readonly [name: string, title: string, icon: LucideIcon, view: () => VNode];
@@ -40,7 +43,8 @@ const pages = (): Page[] => [
 ];
 
 export function App(): VNode {
-  const [selected, title, , View] = pages().find(([name]) => name === route.value.page) ?? pages()[0]!;
+  const wanted = current.value?.areRightsKnown === false ? 'cluster' : route.value.page;
+  const [selected, title, , View] = pages().find(([name]) => name === wanted) ?? pages()[0]!;
   const asksLogin = health.value === 'login';
   useEffect(() => {
     document.title = `${title} · Quorate`;
@@ -64,10 +68,11 @@ export function App(): VNode {
       </header>
       <main>
         <Outage />
+        {asksLogin && lastWords && <Notice tone="warning">{lastWords}</Notice>}
         {asksLogin && <Login />}
         {/* The page stays behind a login, so that an expired token does not cost an unsaved edit. */}
         {current.value !== null && (
-          <div class="page" hidden={asksLogin} key={`${selected} ${current.value.user}`}>
+          <div class="page" hidden={asksLogin} key={selected}>
             <Guarded view={View} />
           </div>
         )}
@@ -83,36 +88,27 @@ function Guarded({ view: View }: { view: () => VNode }): VNode {
   return error ? <Failure error={error} /> : <View />;
 }
 
-function Outage(): VNode | null {
-  if (health.value === 'offline')
-    return (
-      <Notice tone="bad">
-        <strong>{t('The cluster cannot be reached.', '无法连接到集群。')}</strong>{' '}
-        {t(
-          'What you see may be out of date. The page keeps trying, and goes on by itself.',
-          '当前内容可能已过时。页面会不断重试并自动恢复。',
-        )}
-      </Notice>
-    );
-  if (health.value !== 'no-leader') return null;
-  return (
-    <Notice tone="warning">
-      <strong>{t('The cluster has no leader.', '集群没有领导者。')}</strong>{' '}
-      {t(
-        'Reads and writes wait until more than half of the members are up and can reach each other.',
-        '在过半成员恢复并能互相通信之前，读写都会等待。',
-      )}
-    </Notice>
-  );
+function askLogOut(): void {
+  if (!wouldLoseWork()) void logOut();
+  else
+    ask({
+      title: t('Log out?', '退出登录？'),
+      body: <p>{t('Your unsaved edits will be lost.', '未保存的编辑将会丢失。')}</p>,
+      action: t('Log out', '退出登录'),
+      isDangerous: true,
+      run: () => logOut().then(() => undefined),
+    });
 }
 
 function Footer(): VNode {
-  const { user, isLoggedIn, site } = current.value ?? {};
+  const user = current.value?.user;
   const [tone, state] = {
     starting: ['plain', t('Connecting', '连接中')],
     ok: ['good', t('Connected', '已连接')],
     login: ['plain', t('Not logged in', '未登录')],
     'no-leader': ['warning', t('No leader', '无领导者')],
+    learner: ['warning', t('On a learner', '位于学习者')],
+    'catching-up': ['warning', t('Catching up', '追赶中')],
     offline: ['bad', t('Offline', '已断开')],
   }[health.value];
   const [isDark, isChinese] = [theme.value === 'dark', language.value === 'zh'];
@@ -120,8 +116,10 @@ function Footer(): VNode {
     <div class="foot">
       <div class="who">
         <span class={`dot ${tone}`} />
-        <span class="state">{health.value === 'ok' && user ? user : state}</span>
-        {site?.isReadOnly && <Badge>{t('Read-only', '只读')}</Badge>}
+        <span class="state" title={health.value === 'ok' ? user : state}>
+          {health.value === 'ok' && user ? user : state}
+        </span>
+        {site.value?.isReadOnly && <Badge>{t('Read-only', '只读')}</Badge>}
       </div>
       <div class="actions">
         <Button
@@ -136,8 +134,8 @@ function Footer(): VNode {
           label={isDark ? t('Light theme', '浅色主题') : t('Dark theme', '深色主题')}
           onClick={() => choose('theme', isDark ? 'light' : 'dark')}
         />
-        {isLoggedIn && (
-          <Button kind="quiet" icon={LogOut} label={t('Log out', '退出登录')} onClick={logOut} />
+        {loggedInUser() !== undefined && (
+          <Button kind="quiet" icon={LogOut} label={t('Log out', '退出登录')} onClick={askLogOut} />
         )}
       </div>
     </div>

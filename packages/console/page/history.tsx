@@ -74,7 +74,7 @@ function KeyHistory({ name }: { name: Key }): VNode {
   const [limit, setLimit] = useState(STEP);
   const loaded = useLoad<Versions>([name], (loading) => readVersions(loading, name, limit), {
     everyMs: 10_000,
-    extent: limit,
+    extent: `${limit} ${shownRevision()}`,
   });
   return (
     <Await of={loaded}>
@@ -93,11 +93,21 @@ function KeyHistory({ name }: { name: Key }): VNode {
               </Empty>
             </Card>
           );
-        const revision = shownRevision() || Number.POSITIVE_INFINITY;
-        const at = Math.max(
-          0,
-          versions.findIndex(({ kv }) => kv.modRevision <= revision),
-        );
+        const revision = shownRevision();
+        // A deleted key opens on its last value, which is the one to restore.
+        const at =
+          revision === 0
+            ? Math.max(
+                0,
+                versions.findIndex(({ type }) => type === 'put'),
+              )
+            : versions.findIndex(({ kv }) => kv.modRevision === revision);
+        const whyMissing =
+          more && revision < versions.at(-1)!.kv.modRevision
+            ? t('It lies before the versions that are listed.', '它早于已列出的版本。')
+            : revision <= compactRevision
+              ? gone
+              : t('The key was not changed at that revision.', '该键在此修订版本没有变更。');
         return (
           <div class="split">
             <section class="card browser results" aria-label={t('Versions', '版本')}>
@@ -114,7 +124,18 @@ function KeyHistory({ name }: { name: Key }): VNode {
                 gone && <p class="muted pad">{gone}</p>
               )}
             </section>
-            <VersionPane name={name} versions={versions} at={at} />
+            {at >= 0 ? (
+              <VersionPane name={name} versions={versions} at={at} />
+            ) : (
+              <Card>
+                <Empty
+                  icon={History}
+                  title={t(`Revision ${revision} cannot be shown`, `无法显示修订版本 ${revision}`)}
+                >
+                  {whyMissing}
+                </Empty>
+              </Card>
+            )}
           </div>
         );
       }}
@@ -194,8 +215,8 @@ function VersionPane({
           <Choice label={t('View', '视图')} value={chosen} options={views} onChange={setView} />
         </div>
       )}
-      {chosen === 'change' && <Diff before={before?.value ?? null} after={kv?.value ?? null} />}
-      {chosen === 'now' && <Diff before={kv?.value ?? null} after={now?.value ?? null} />}
+      {chosen === 'change' && <Diff before={before} after={kv} />}
+      {chosen === 'now' && <Diff before={kv} after={now} />}
       {chosen === 'value' && <Value value={kv!.value} />}
     </Card>
   );
@@ -212,7 +233,7 @@ function askRestore(name: Key, old: KeyValue, now: KeyValue | null): void {
             '它将作为新版本写入。键保留其当前租约（如有）。',
           )}
         </p>
-        <Diff before={now?.value ?? null} after={old.value} />
+        <Diff before={now} after={{ value: old.value, lease: now?.lease ?? 0n }} />
       </>
     ),
     action: t('Restore', '恢复'),

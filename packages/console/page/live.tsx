@@ -5,7 +5,7 @@ import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { errorText } from './lib/errors.ts';
 import { clockTime, count } from './lib/format.ts';
-import { bytesOf, type Key, keyOf, rangeOf, shown, typedKey } from './lib/keys.ts';
+import { bytesOf, type Key, keyOf, rangeOf, shown, typedPrefix } from './lib/keys.ts';
 import { t } from './lib/preferences.ts';
 import { go, link, replace, route } from './lib/route.ts';
 import { readableUnder, session } from './lib/session.ts';
@@ -36,7 +36,7 @@ export function LivePage(): VNode {
       />
       <Form
         class="query"
-        onSubmit={(answers) => go(link('live', { prefix: typedKey(answers('prefix')), filter }))}
+        onSubmit={(answers) => go(link('live', { prefix: typedPrefix(answers('prefix')), filter }))}
       >
         <Field
           key={prefix}
@@ -62,19 +62,33 @@ export function LivePage(): VNode {
   );
 }
 
+type Filter = (change: Change) => boolean;
+
+function filterOf(text: string): Filter {
+  const pattern = new RegExp(RegExp.escape(text), 'iu');
+  return ({ kv }) => text === '' || pattern.test(shown(kv.key)) || pattern.test(kv.text);
+}
+
 /** @param changes the newest first */
-function trimmed(changes: readonly Change[]): Change[] {
+function newest(changes: readonly Change[], most: number): Change[] {
   let bytes = 0;
-  return changes.slice(0, MAX_KEPT).filter(({ kv, previous }) => {
+  return changes.slice(0, most).filter(({ kv, previous }) => {
     bytes += kv.value.length + (previous?.value.length ?? 0);
     return bytes < MAX_KEPT_BYTES;
   });
+}
+
+/** Keeps the newest changes, and the newest older ones that match, so that a rare match stays on the screen. */
+function trimmed(changes: readonly Change[], matches: Filter): Change[] {
+  const recent = newest(changes, MAX_KEPT);
+  return [...recent, ...newest(changes.slice(recent.length).filter(matches), MAX_SHOWN)];
 }
 
 /** The latest changes, newest first. `state` is an error once a watch has ended for good. */
 function useChanges(
   prefix: Key,
   attempt: number,
+  matches: Filter,
 ): { changes: readonly Change[]; state: 'starting' | 'watching' | Error } {
   const [changes, setChanges] = useState<readonly Change[]>([]);
   const [state, setState] = useState<'starting' | 'watching' | Error>('starting');
@@ -83,6 +97,8 @@ function useChanges(
   /** For each span, the first revision that is still to come. A watch on another member goes on from there. */
   const next = useMemo(() => new Map<number, number>(), [attempt, JSON.stringify(spans)]);
   const kept = useRef(changes);
+  const filter = useRef(matches);
+  filter.current = matches;
   useEffect(() => {
     const aborter = new AbortController();
     const { signal } = aborter;
@@ -105,7 +121,7 @@ function useChanges(
       for await (const { events } of watch) {
         const [time, before] = [new Date(), kept.current[0]?.number ?? 0];
         const added = events.map((event, index) => ({ ...event, time, number: before + index + 1 }));
-        kept.current = trimmed([...added.toReversed(), ...kept.current]);
+        kept.current = trimmed([...added.toReversed(), ...kept.current], filter.current);
         if (events.length > 0) next.set(at, events.at(-1)!.kv.modRevision + 1);
       }
     };
@@ -120,18 +136,16 @@ function useChanges(
 
 function Feed({ prefix, filter }: { prefix: Key; filter: string }): VNode {
   const [attempt, setAttempt] = useState(0);
-  const { changes, state } = useChanges(prefix, attempt);
+  const matches = filterOf(filter);
+  const { changes, state } = useChanges(prefix, attempt, matches);
   const [frozen, setFrozen] = useState<readonly Change[] | null>(null);
   const [cleared, setCleared] = useState(0);
-  const pattern = new RegExp(RegExp.escape(filter), 'iu');
   const listed = Iterator.from(frozen ?? changes)
-    .filter(
-      ({ number, kv }) =>
-        number > cleared && (filter === '' || pattern.test(shown(kv.key)) || pattern.test(kv.text)),
-    )
+    .filter((change) => change.number > cleared && matches(change))
     .take(MAX_SHOWN)
     .toArray();
   const total = changes[0]?.number ?? 0;
+  const keptCount = changes.filter(({ number }) => number > cleared).length;
   const waiting = count(total - (frozen?.[0]?.number ?? 0));
   const words = frozen
     ? t(`Paused, ${waiting} new`, `已暂停，${waiting} 条新变更`)
@@ -173,7 +187,12 @@ function Feed({ prefix, filter }: { prefix: Key; filter: string }): VNode {
           title={
             filter === ''
               ? t('Waiting for a change', '等待变更')
-              : t('No change matches the filter', '没有符合筛选条件的变更')
+              : keptCount === total - cleared
+                ? t('No change matches the filter', '没有符合筛选条件的变更')
+                : t(
+                    `None of the last ${count(keptCount)} changes matches, and earlier ones were not kept`,
+                    `最近 ${count(keptCount)} 条变更均不匹配，更早的变更未保留`,
+                  )
           }
         >
           {readableUnder(prefix).length === 0 && (
@@ -221,7 +240,7 @@ function Row({ change: { type, kv, previous, time } }: { change: Change }): VNod
             <KeyLink name={keyOf(kv.key)} />{' '}
             <span class="muted">{t(`at revision ${kv.modRevision}`, `修订版本 ${kv.modRevision}`)}</span>
           </p>
-          <Diff before={previous?.value ?? null} after={type === 'put' ? kv.value : null} />
+          <Diff before={previous ?? null} after={type === 'put' ? kv : null} />
         </>
       )}
     </details>

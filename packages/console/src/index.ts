@@ -20,21 +20,19 @@ const PLAIN_ORIGIN = /^https?:\/\/[a-z\d.-]+(:\d+)?$/;
 /**
  * Answers a request for a file of the page.
  * @param path what follows `/console` in the URL
- * @param otherOrigins where the page may connect, besides its own origin
  */
 export function servePage(
   request: IncomingMessage,
   response: ServerResponse,
   path: string,
   site: Site,
-  otherOrigins: readonly string[] = [],
 ): void {
   const send = (code: number, fields: OutgoingHttpHeaders, body: string | Buffer): void => {
     response.writeHead(code, {
       'Content-Type': TEXT,
       'Content-Length': Buffer.byteLength(body),
       'Cache-Control': 'no-store',
-      'Content-Security-Policy': securityPolicy(otherOrigins),
+      'Content-Security-Policy': securityPolicy(site),
       'Cross-Origin-Opener-Policy': 'same-origin',
       'Referrer-Policy': 'no-referrer',
       'X-Content-Type-Options': 'nosniff',
@@ -65,8 +63,9 @@ export function servePage(
   }
 }
 
-function securityPolicy(otherOrigins: readonly string[]): string {
-  const others = otherOrigins
+function securityPolicy({ members = [] }: Site): string {
+  const others = members
+    .flatMap(({ origins }) => origins)
     .filter((origin) => PLAIN_ORIGIN.test(origin))
     .flatMap((origin) => [origin, origin.replace('http', 'ws')]);
   return [

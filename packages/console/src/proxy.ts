@@ -24,7 +24,9 @@ export interface ProxyOptions {
   readonly port?: number;
   /** The user that `connect` stands for. With it, the page offers only what that user may do. */
   readonly user?: string;
-  /** Reads the metrics of the member at a client URL. Without it, the page has no charts. */
+  /** The page offers no change, and the proxy refuses all. Default: false. */
+  readonly isReadOnly?: boolean;
+  /** Reads the metrics of the member at a client URL. Without it, the page has no charts of etcd. */
   readonly readMetrics?: (url: string) => Promise<string>;
 }
 
@@ -46,8 +48,9 @@ interface Target {
 export async function startProxy(options: ProxyOptions): Promise<ConsoleProxy> {
   const secret = randomBytes(24).toString('base64url');
   const clients = new Clients(options.connect);
-  const gateway = new Gateway(clients);
-  const site = { servedBy: 'proxy', isReadOnly: false, ...(options.user && { user: options.user }) } as const;
+  const { isReadOnly = false } = options;
+  const gateway = new Gateway(clients, isReadOnly);
+  const site = { servedBy: 'proxy', isReadOnly, ...(options.user && { user: options.user }) } as const;
 
   /** Null if the request is not one of our page. The Host may name another port, behind `ssh -L`. */
   function targetOf({ url = '', headers: { host = '', origin } }: IncomingMessage): Target | null {

@@ -1,22 +1,14 @@
-/**
- * The console in a real browser, against a cluster of three with authentication, and against etcd. Each test
- * fails on any error of the page, and on anything that its Content-Security-Policy had to stop.
- */
+/** The console in a real browser, against a cluster of three with authentication. */
 import { hash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { type Client, connect, prefix } from '@quorate/client';
+import { type Client, connect } from '@quorate/client';
 import { Queue } from '@quorate/client/recipes';
-import { Cluster, findEtcd, startEtcd, startQuorate } from '@quorate/testing';
-import axe from 'axe-core';
-import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { startProxy } from '../src/proxy.ts';
+import { Cluster, startQuorate } from '@quorate/testing';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { CHROMIUM, launchBrowser, VIEWS } from './browser.ts';
 import { addSample } from './sample.ts';
-
-const MARKUP = `<img src=x onerror="alert(1)"><b>&amp;'#?%41`;
-const WAIT = { timeout: 120_000 };
-const DESK = { width: 1280, height: 800 };
+import { DESK, Tab, WAIT } from './tab.ts';
+import { MARKUP, walkKeys } from './walk-keys.ts';
 
 if (CHROMIUM === null) console.warn('chromium is not installed: the console is not tested in a browser');
 
@@ -24,94 +16,8 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
   let browser: Browser;
   let cluster: Cluster;
   let admin: Client;
-  /** Logged in as root. */
-  let root: Tab;
-  const problems: string[] = [];
-
-  class Tab {
-    readonly page: Page;
-    readonly url: string;
-
-    constructor(page: Page, url: string) {
-      this.page = page;
-      this.url = url;
-    }
-
-    static async open(url: string, user?: string, locale = 'en-US'): Promise<Tab> {
-      const page = await browser.newPage({ viewport: DESK, locale });
-      page.setDefaultTimeout(WAIT.timeout);
-      page.on('pageerror', (error) => problems.push(error.message));
-      page.on('dialog', (dialog) => void dialog.accept(String(problems.push(`a dialog: ${dialog.type()}`))));
-      page.on(
-        'console',
-        (line) => /Content Security|Trusted/i.test(line.text()) && problems.push(line.text()),
-      );
-      page.on('request', (request) => {
-        if (!/^(blob:)?http:\/\/127\.0\.0\.1:/.test(request.url())) problems.push(request.url());
-      });
-      await page.goto(url);
-      const tab = new Tab(page, url);
-      if (user !== undefined) await tab.logIn(user, `${user}-password`);
-      return tab;
-    }
-
-    async logIn(user: string, password: string): Promise<void> {
-      await this.page.locator('[name=user]').fill(user);
-      await this.page.locator('[name=password]').fill(password);
-      await this.page.keyboard.press('Enter');
-    }
-
-    /** It returns when the page has drawn the new view, so that nothing of the old one is taken for it. */
-    async go(address: string): Promise<void> {
-      await this.page.evaluate(async (hash) => {
-        location.hash = hash;
-        for (let turn = 0; turn < 2; turn++) await new Promise(requestAnimationFrame);
-      }, `#/${address}`);
-    }
-
-    sees(text: string | RegExp, within: Page | Locator = this.page): Promise<void> {
-      return within.getByText(text).filter({ visible: true }).first().waitFor();
-    }
-
-    click(name: string, within: Page | Locator = this.page): Promise<void> {
-      const named = { name, exact: true };
-      return within.getByRole('button', named).or(within.getByRole('link', named)).first().click();
-    }
-
-    get dialog(): Locator {
-      return this.page.getByRole('dialog');
-    }
-
-    /** Answers the open question, and waits until its change is made. */
-    async confirm(name: string, fields: Record<string, string> = {}): Promise<void> {
-      for (const [field, text] of Object.entries(fields))
-        await this.dialog.locator(`[name=${field}]`).fill(text);
-      await this.click(name, this.dialog);
-      await this.dialog.waitFor({ state: 'detached' });
-    }
-
-    type(value: string): Promise<void> {
-      return this.page.locator('.editable .cm-content').fill(value);
-    }
-
-    async download(name: string): Promise<Buffer> {
-      const [file] = await Promise.all([this.page.waitForEvent('download'), this.confirm(name)]);
-      return readFileSync(await file.path());
-    }
-
-    async violations(rules?: string[]): Promise<string[]> {
-      if (!(await this.page.evaluate('"axe" in window'))) await this.page.evaluate(axe.source);
-      const options = { resultTypes: ['violations'], preload: false, ...(rules && { runOnly: rules }) };
-      const { violations } = await this.page.evaluate<axe.AxeResults>(`axe.run(${JSON.stringify(options)})`);
-      return violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html.slice(0, 120)}`));
-    }
-  }
-
-  async function openFor(url: string, user?: string, locale?: string): Promise<Tab> {
-    const tab = await Tab.open(url, user, locale);
-    onTestFinished(() => tab.page.close());
-    return tab;
-  }
+  let url: string;
+  const openAsRoot = (address = '') => Tab.open(browser, `${url}#/${address}`, 'root');
 
   beforeAll(async () => {
     browser = await launchBrowser();
@@ -131,9 +37,8 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
     });
     await addSample(admin);
     await admin.auth.enable();
-    root = await Tab.open(`http://${endpoints[0]}/console/`, 'root');
+    url = `http://${endpoints[0]}/console/`;
   }, 600_000);
-  afterEach(() => expect(problems.splice(0)).toEqual([]));
   afterAll(async () => {
     admin?.close();
     await browser?.close();
@@ -141,6 +46,7 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
   });
 
   test('every view shows its data, passes axe in both themes, and fits a phone', async () => {
+    const root = await openAsRoot();
     const { page } = root;
     const setTheme = (theme: string) => page.evaluate(`document.documentElement.dataset.theme = '${theme}'`);
     for (const [name, address, text] of VIEWS) {
@@ -156,107 +62,11 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
     }
   });
 
-  /** The same walk serves for a member and for etcd. */
-  async function walkKeys(tab: Tab, client: Client): Promise<void> {
-    const { page } = tab;
-    const key = `/walk/${MARKUP}`;
-    const stored = async () => (await client.kv.get(key))?.text;
-
-    await tab.go('keys/new');
-    await page.locator('[name=key]').fill(key);
-    await tab.type(`first ${MARKUP}`);
-    await tab.click('Save');
-    await tab.sees(MARKUP, page.locator('.tree'));
-    await tab.sees(`first ${MARKUP}`, page.locator('.code:not(.editable)'));
-    expect(await stored()).toBe(`first ${MARKUP}`);
-    expect(await page.locator('main img, main b').count()).toBe(0);
-
-    // The address can be shared, and the open key follows the store.
-    await page.reload();
-    await tab.sees(`first ${MARKUP}`);
-    await client.kv.put(key, 'second\r\nline');
-    await tab.sees('second');
-
-    await tab.click('Edit');
-    await page.locator('.editable .cm-content').press('Control+End');
-    await page.keyboard.insertText(' of mine');
-    await client.kv.put(key, 'theirs');
-    await tab.click('Save');
-    await tab.sees('theirs', tab.dialog.locator('del'));
-    await tab.sees('line of mine', tab.dialog.locator('ins'));
-    expect(await stored()).toBe('theirs');
-    expect(await tab.violations()).toEqual([]);
-    await tab.confirm('Replace it with mine');
-    expect(await stored()).toBe('second\r\nline of mine');
-
-    await tab.sees('line of mine', page.locator('.code:not(.editable)'));
-    await tab.click('TTL');
-    await tab.confirm('Set', { ttl: '7200' });
-    await page.locator('.facts .gauge').waitFor();
-    expect((await client.lease.timeToLive((await client.kv.get(key))!.lease)).grantedSec).toBe(7200);
-
-    await tab.click('Delete');
-    await tab.confirm('Delete');
-    await tab.sees('This key does not exist');
-    await tab.click('History', page.locator('main'));
-    await page.getByRole('link', { name: /Created/ }).click();
-    await tab.click('Restore');
-    await tab.confirm('Restore');
-    expect(await stored()).toBe(`first ${MARKUP}`);
-
-    await client.kv.put(Buffer.from('/walk/\xff\x00', 'latin1'), Buffer.of(0, 255));
-    await tab.go('keys?prefix=/walk/');
-    await tab.sees('\\xff\\x00', page.getByRole('table'));
-    await tab.click('Export');
-    const exported = await tab.download('Export');
-    const before = (await client.kv.range(prefix('/walk/'))).kvs.map(({ key, value }) => [key, value]);
-    await tab.click('Delete');
-    await tab.confirm('Delete all');
-    await tab.click('Import');
-    const choose = async (buffer: Buffer) => {
-      await page.locator('[type=file]').setInputFiles({ name: 'keys.jsonl', mimeType: 'text/plain', buffer });
-      await tab.click('Preview');
-    };
-    await choose(Buffer.concat([exported, Buffer.from('{"key":1}')]));
-    await tab.sees('Line 3:');
-    await choose(Buffer.from(`\ufeff${exported.toString().replaceAll('\n', '\r\n')}`));
-    await tab.sees('2 added, 0 changed, 0 unchanged.');
-    expect(await client.kv.count(prefix('/walk/'))).toBe(0);
-    await tab.confirm('Import');
-    expect((await client.kv.range(prefix('/walk/'))).kvs.map(({ key, value }) => [key, value])).toEqual(
-      before,
-    );
-
-    await tab.click('Text', page.locator('search'));
-    await page.getByRole('searchbox').fill('FIRST <img');
-    await tab.sees('first <img', page.locator('mark'));
-    expect(await page.locator('.results li').count()).toBe(1);
-  }
-
-  test('keys are created, edited, restored, exported, imported and found', () => walkKeys(root, admin));
-
-  test.skipIf(findEtcd() === null)(
-    'so are those of etcd, through the proxy, from an empty store',
-    async () => {
-      const etcd = await startEtcd({ flags: ['--enable-grpc-gateway=false'] });
-      const client = connect({ endpoints: etcd.endpoint, callTimeoutMs: WAIT.timeout });
-      const proxy = await startProxy({ connect: { endpoints: etcd.endpoint } });
-      onTestFinished(async () => {
-        client.close();
-        await proxy.close();
-        await etcd.stop();
-      });
-      const tab = await openFor(proxy.url);
-      await tab.sees('The store is empty');
-      await walkKeys(tab, client);
-      await tab.go('cluster');
-      await tab.sees('Leader', tab.page.getByRole('table'));
-      await tab.go('cluster/top');
-      await tab.sees('This server cannot tell that');
-    },
-  );
+  test('keys are created, edited, restored, exported, imported and found', async () =>
+    walkKeys(await openAsRoot(), admin));
 
   test('the tree has exact counts, opens by keyboard, and shows the past', async () => {
+    const root = await openAsRoot();
     const { page } = root;
     const { header } = await admin.kv.put('/flags/past', 'old');
     await admin.kv.delete('/flags/past');
@@ -281,7 +91,7 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
   });
 
   test('Live can be paused and filtered, and loses nothing meanwhile', async () => {
-    await root.go('live?prefix=/live/');
+    const root = await openAsRoot('live?prefix=/live/');
     await root.sees('Watching');
     await admin.kv.put('/live/one', MARKUP);
     await root.sees(MARKUP);
@@ -297,27 +107,26 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
   });
 
   test('a dead letter goes back, a lease is revoked, and a role, a user and a quota are added', async () => {
-    const row = (text: string) => root.page.getByRole('row').filter({ hasText: text });
-    await root.go('coordination/queues');
+    const root = await openAsRoot('coordination/queues');
     await root.click('Retry');
     await root.confirm('Retry');
     expect(await new Queue(admin, 'emails').stats()).toMatchObject({ dead: 0, ready: 3 });
     await root.go('coordination/leases');
-    await root.click('Revoke', row('/sessions/a41f'));
+    await root.click('Revoke', root.row('/sessions/a41f'));
     await root.confirm('Revoke');
     expect(await admin.kv.get('/sessions/a41f')).toBeNull();
 
     await root.go('access/roles');
     await root.click('Add a role');
     await root.confirm('Add', { name: MARKUP });
-    await root.click('Add a permission', row(MARKUP));
-    await root.confirm('Add', { keys: '/new/*' });
+    await root.click('Add a permission', root.row(MARKUP));
+    await root.confirm('Add', { access: 'read', keys: '/new/*' });
     await root.go('access/users');
     await root.click('Add a user');
-    await root.confirm('Add', { name: 'newcomer', password: 'secret' });
-    await root.click('Grant a role', row('newcomer'));
-    await root.dialog.getByRole('combobox').selectOption(MARKUP);
-    await root.confirm('Grant');
+    await root.confirm('Add', { name: 'newcomer', password: 'secret', again: 'secret' });
+    await root.click('Grant a role', root.row('newcomer'));
+    expect(await root.dialog.getByRole('combobox').inputValue()).toBe('');
+    await root.confirm('Grant', { role: MARKUP });
     expect((await admin.auth.getUser('newcomer')).roles).toEqual([MARKUP]);
     expect((await admin.auth.getRole(MARKUP)).permissions).toMatchObject([{ access: 'read' }]);
     await root.go('access/quotas');
@@ -327,7 +136,7 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
   });
 
   test('a user sees only its keys, and is offered only what it may do, here in Chinese', async () => {
-    const tab = await openFor(`${root.url}#/keys?key=/flags/dark-mode`, undefined, 'zh-CN');
+    const tab = await Tab.open(browser, `${url}#/keys?key=/flags/dark-mode`, undefined, { locale: 'zh-CN' });
     const buttons = (name: string) => tab.page.getByRole('button', { name }).count();
     await tab.logIn('checkout', 'wrong');
     await tab.sees('用户名或密码错误');
@@ -349,55 +158,79 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
   test('a read-only console offers no change, and the member refuses one from its page', async () => {
     const server = await startQuorate({ flags: ['--console=read-only'], readyTimeoutMs: WAIT.timeout });
     onTestFinished(() => server.stop());
-    const tab = await openFor(`http://${server.endpoint}/`);
+    const tab = await Tab.open(browser, `http://${server.endpoint}/`);
     await tab.sees('The store is empty');
     expect(await tab.page.getByText(/New key|Create the first/).count()).toBe(0);
     const put = `fetch('../v3/kv/put', { method: 'POST', body: '{"key":"aw=="}' }).then(({ status }) => status)`;
     expect(await tab.page.evaluate(put)).toBe(403);
   });
 
-  test('the cluster gives a snapshot, changes its leader, and adds and removes a member', async () => {
-    const row = (text: string) => root.page.getByRole('row').filter({ hasText: text });
-    await root.go('cluster');
+  test('under another name than its own, a member shows all members, and acts on them', async () => {
+    const root = await Tab.open(browser, `${url.replace('127.0.0.1', 'localhost')}#/cluster`, 'root');
+    await root.sees('3 / 3');
+    await root.sees(/m3 \d.* MB/, root.page.locator('.legend').last());
     await root.click('Snapshot');
     const snapshot = await root.download('Download');
     expect(snapshot.subarray(-32)).toEqual(hash('sha256', snapshot.subarray(0, -32), 'buffer'));
-    const { leader } = await admin.maintenance.status();
-    const next = (await admin.cluster.memberList()).members.find(({ id }) => id !== leader)!.name;
-    await root.click('Make leader', row(next));
-    await root.confirm('Make leader');
-    await root.sees(/^Leader$/, row(next));
+    // The second time, the leader is certainly not the member that serves the page.
+    for (const _ of [1, 2]) {
+      const { leader } = await admin.maintenance.status();
+      const { members } = await admin.cluster.memberList();
+      const next = members.find(({ id, name }) => id !== leader && name !== 'm1')!.name;
+      await root.click('Make leader', root.row(next));
+      await root.confirm('Make leader');
+      await root.sees(/^Leader$/, root.row(next));
+    }
+    await root.click('Defragment', root.row('m3'));
+    await root.confirm('Defragment');
+    const defragmentations = await Promise.all(
+      cluster.members.map(async ({ endpoint }) => {
+        const metrics = await (await fetch(`http://${endpoint}/metrics`)).text();
+        return /^etcd_disk_backend_defrag_duration_seconds_count (\d+)/m.exec(metrics)![1];
+      }),
+    );
+    expect(defragmentations).toEqual(['0', '0', '1']);
+  });
 
+  test('a learner is started as the page says, and promoted; its own console goes on after its removal', async () => {
+    const root = await openAsRoot('cluster');
+    const learner = await cluster.prepare('m4');
     await root.click('Add a member');
-    await root.dialog.locator('[name=name]').fill('m4');
-    await root.dialog.locator('[name=url]').fill((await cluster.prepare('m4')).peerUrl);
-    // A cluster refuses this until its members have been connected for some seconds.
-    await expect
-      .poll(
-        async () => {
-          if (await root.page.getByText('Now start').isVisible()) return true;
-          await root.dialog
-            .getByRole('button', { name: 'Add', disabled: false })
-            .click({ timeout: 1000 })
-            .catch(() => {});
-          return false;
-        },
-        { ...WAIT, interval: 500 },
-      )
-      .toBe(true);
-    await root.sees('ETCD_NAME="m4"');
+    await root.answer('Add', { name: 'm2', url: learner.peerUrl });
+    await root.sees('A member named m2 exists already');
+    await root.insist('Add', { name: 'm4' }, root.page.getByText('ETCD_NAME="m4"'));
+    const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(await root.dialog.innerText())![1]!;
     await root.confirm('Done');
-    await root.click('Remove', row('Not started'));
-    const { id } = (await admin.cluster.memberList()).members.find(({ name }) => name === '')!;
-    await root.dialog.getByRole('textbox').fill(id.toString(16));
-    await root.confirm('Remove');
-    expect((await admin.cluster.memberList()).members).toHaveLength(3);
+    await root.sees('Not started');
+    learner.start({ initial, state: 'existing' });
+    await root.sees('Learner', root.row('m4'));
+
+    // The others refuse a page of this name, so it is left with the learner.
+    const alone = await Tab.open(
+      browser,
+      `http://${learner.endpoint.replace('127.0.0.1', 'localhost')}/console/`,
+    );
+    await alone.sees('This member is a learner');
+    await alone.sees(`http://${cluster.members[0]!.endpoint}`, alone.page.getByRole('link'));
+    await alone.page.close();
+
+    await root.click('Promote', root.row('m4'));
+    await root.insist('Promote', {}, root.page.getByText('m4 has a vote now'));
+    await root.page.close();
+    const own = await Tab.open(browser, `http://${learner.endpoint}/console/#/cluster`, 'root');
+    await own.click('Remove', own.row('m4'));
+    await own.dialog.getByRole('textbox').fill('m4');
+    learner.expectEnd();
+    await own.insist('Remove', {}, own.page.getByText('This cluster asks who you are'));
+    await own.logIn('root', 'root-password');
+    await own.sees('3 / 3');
+    await learner.ended;
+    cluster.forget(learner);
   });
 
   test('the page outlives the member that served it, tells of an outage, and recovers by itself', async () => {
     const [first, second, third] = cluster.members;
-    await root.page.close();
-    const tab = await openFor(`${root.url}#/live?prefix=/config/`, 'root');
+    const tab = await openAsRoot('live?prefix=/config/');
     await tab.sees('Watching');
     const put = (value: string) =>
       expect.poll(() => admin.kv.put('/config/log-level', value), WAIT).toBeDefined();
@@ -411,7 +244,21 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
     await tab.go('keys?key=/config/log-level');
     await tab.sees('after the kill');
 
-    await Promise.all([second!.end('SIGKILL'), third!.end('SIGKILL')]);
+    // A page that is opened without a majority says so, also to somebody who cannot log in.
+    const reloaded = await Tab.open(browser, `http://${third!.endpoint}/console/`, 'root');
+    await reloaded.sees('All keys');
+    await second!.end('SIGKILL');
+    await reloaded.sees('This member has no leader');
+    await reloaded.page.reload();
+    await reloaded.sees('Fewer than a majority');
+    await reloaded.sees('No answer', reloaded.row('m2'));
+    const stranger = await Tab.open(browser, `http://${third!.endpoint}/console/`);
+    await stranger.sees(`http://${second!.endpoint} (no connection)`);
+    await stranger.sees('only to a user who is logged in');
+    expect(await stranger.violations()).toEqual([]);
+    await Promise.all([reloaded.page.close(), stranger.page.close()]);
+
+    await third!.end('SIGKILL');
     await tab.sees('The page keeps trying');
     for (const member of [first!, second!]) cluster.restart(member);
     await put('after the outage');

@@ -1,6 +1,7 @@
 /** The parts of the page that need no browser. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { figuresOf, parseMetrics } from '../page/cluster/metrics.ts';
 import {
   covers,
@@ -15,6 +16,7 @@ import {
 } from '../page/lib/keys.ts';
 import { kubernetesObject } from '../page/lib/kubernetes.ts';
 import { indentJson } from '../page/lib/values.ts';
+import { jsonAsYaml } from '../page/lib/yaml.ts';
 import { POD } from './sample.ts';
 
 const RUNS = { seed: 1, numRuns: 300 };
@@ -23,6 +25,7 @@ test('any key can be typed as it is shown', async () => {
   const part = fc.constantFrom(
     '\\',
     'x',
+    ' ',
     '4',
     '1',
     '\0',
@@ -34,7 +37,7 @@ test('any key can be typed as it is shown', async () => {
   await fc.assert(
     fc.property(
       fc.string({ unit: part }),
-      (key) => typedKey(shown(key)) === key && !/\p{C}/u.test(shown(key)),
+      (key) => typedKey(shown(key)) === key && !/\p{C}|^ | $| {2}/u.test(shown(key)),
     ),
     RUNS,
   );
@@ -53,6 +56,19 @@ test('indenting JSON keeps long numbers, the order of fields, and strings', asyn
   );
   await fc.assert(
     fc.property(fc.json(), (json) => indentJson(json) === JSON.stringify(JSON.parse(json), null, 2)),
+    RUNS,
+  );
+});
+
+test('JSON as YAML keeps the digits of numbers, and means the same', async () => {
+  expect(jsonAsYaml('{"b":1.10,"1":[1e3,12345678901234567890.5],"s":"1.10","t":"a b"}')).toBe(
+    'b: 1.10\n"1":\n  - 1e3\n  - 12345678901234567890.5\ns: "1.10"\nt: a b\n',
+  );
+  await fc.assert(
+    fc.property(
+      fc.json(),
+      (json) => JSON.stringify(parse(jsonAsYaml(json))) === JSON.stringify(JSON.parse(json)),
+    ),
     RUNS,
   );
 });

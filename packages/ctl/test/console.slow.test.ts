@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { connect, prefix } from '@quorate/client';
+import { connect, op, prefix } from '@quorate/client';
 import { connect as connectAsPage } from '@quorate/client/web';
 import { freePorts, TestCertificate } from '@quorate/testing';
 import { startQuorate } from 'quorate';
@@ -17,6 +17,7 @@ const stack = new AsyncDisposableStack();
 afterAll(() => stack.disposeAsync());
 /** With the secret, and without `/console/`. */
 let base: string;
+let readOnlyBase: string;
 
 beforeAll(async () => {
   const folder = stack.adopt(mkdtempSync(join(tmpdir(), 'ctl-console-')), (path) =>
@@ -54,17 +55,21 @@ beforeAll(async () => {
   }
   await auth.enable();
 
-  const printed = Promise.withResolvers<string>();
-  const interrupt = new AbortController();
-  const args = [
-    'console',
+  const flagsOf = ({ certFile, keyFile }) => [
     `--endpoints=${endpoint}`,
     '--command-timeout=60s',
     `--cacert=${ca.certFile}`,
-    `--cert=${user.certFile}`,
-    `--key=${user.keyFile}`,
+    `--cert=${certFile}`,
+    `--key=${keyFile}`,
   ];
-  const ended = run(args, {
+  base = await serve(flagsOf(user));
+  readOnlyBase = await serve([...flagsOf(member), '--read-only']);
+}, 120_000);
+
+async function serve(flags: string[]): Promise<string> {
+  const printed = Promise.withResolvers<string>();
+  const interrupt = new AbortController();
+  const ended = run(['console', ...flags], {
     stdin: Readable.from([]),
     env: {},
     interrupt: interrupt.signal,
@@ -75,8 +80,8 @@ beforeAll(async () => {
     interrupt.abort();
     expect(await ended).toBe(0);
   });
-  base = (await printed.promise).replace('/console/\n', '');
-}, 120_000);
+  return (await printed.promise).replace('/console/\n', '');
+}
 
 test("the page has the rights of the certificate's user, or those of whoever logs in on it", async () => {
   expect(await (await fetch(`${base}/console/site.json`)).json()).toMatchObject({ user: 'reader' });
@@ -91,6 +96,21 @@ test("the page has the rights of the certificate's user, or those of whoever log
   }
   const metrics = await fetch(`${base}/members/${header.memberId.toString(16)}/metrics`);
   expect(await metrics.text()).toContain('etcd_server_has_leader');
+});
+
+test('with --read-only, even root can only read', async () => {
+  expect(await (await fetch(`${readOnlyBase}/console/site.json`)).json()).toMatchObject({ isReadOnly: true });
+  await using root = connectAsPage({ endpoints: readOnlyBase, callTimeoutMs: 60_000 });
+  const changes = [
+    () => root.kv.put('/open/key', 'refused'),
+    () => root.kv.txn().else(op.delete('/open/key')).commit(),
+    () => root.lease.grant(60),
+    () => root.maintenance.disarm({ memberId: 1n, kind: 'NOSPACE' }),
+    () => root.auth.disable(),
+  ];
+  for (const change of changes) await expect(change()).rejects.toThrow('read-only');
+  expect((await root.kv.txn().do(op.get('/open/key')).commit()).responses).toHaveLength(1);
+  expect(await root.maintenance.alarms()).toEqual([]);
 });
 
 test('it is on loopback, and refuses a request without the secret, from another page, or to another name', async () => {

@@ -54,6 +54,9 @@ quoratepb.Quorate/RevisionAt quorate/revision-at
 quoratepb.Quorate/Usage quorate/usage
 quoratepb.Quorate/Search quorate/search
 quoratepb.Quorate/Top quorate/top
+quoratepb.Quorate/Members quorate/members
+quoratepb.Quorate/Maintain quorate/maintain
+quoratepb.Quorate/Logout quorate/logout
 quoratepb.Quorate/QuotaSet quorate/quota/set
 quoratepb.Quorate/QuotaDelete quorate/quota/delete
 quoratepb.Quorate/QuotaList quorate/quota/list

@@ -19,7 +19,7 @@ export { enumValues, messageFields } from './gen/fields.ts';
 export * from './gen/messages.ts';
 export { services } from './gen/services.ts';
 export { type Json, type JsonDialect, messageFromJson, messageToJson } from './json.ts';
-export { etcdApi, limits, metadataKeys } from './limits.ts';
+export { defaultTotalBytes, etcdApi, limits, metadataKeys } from './limits.ts';
 export { methods } from './methods.ts';
 export { pipeline, RecordKind, RecordWriter, readRecords } from './pipeline.ts';
 export {

@@ -27,6 +27,15 @@ export const limits = {
   suggestedMaxQuotaBytes: 8 * 1024 * 1024 * 1024,
 } as const;
 
+/** By default a prefix may have as much history as current bytes, and at least this much. */
+const MIN_HISTORY_BYTES = 16 * 1024 * 1024;
+
+/** A quota's bound on current bytes and history together, unless another is given. 0 stands for none. */
+export function defaultTotalBytes(maxBytes: number): number {
+  if (maxBytes === 0) return 0;
+  return Math.min(Number.MAX_SAFE_INTEGER, maxBytes + Math.max(maxBytes, MIN_HISTORY_BYTES));
+}
+
 /** Request metadata that etcd's clients send and its servers read; all lower case. */
 export const metadataKeys = {
   token: 'token',

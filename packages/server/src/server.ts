@@ -95,7 +95,10 @@ async function serve(
       jwt === null
         ? new SimpleTokens(member, simpleTokenTtlMs)
         : new (await import('./services/auth/jwt-tokens.ts')).JwtTokens(member, jwt);
+    // Other members may ask for metrics before there are any.
+    let readMetrics = async (): Promise<string> => '';
     const services = createServices(member, {
+      readMetrics: () => readMetrics(),
       ownStatus: () => ({
         build: world.build ?? '',
         backup: backup?.state() ?? '',
@@ -125,7 +128,7 @@ async function serve(
       limits: transportLimits(config),
       onRefusal: (refusal) => refusals.add(refusal),
     };
-    const webConsole = startConsole(member, config, world.build);
+    const webConsole = startConsole(member, config);
     const http = httpConfig(config);
     const front = createHttpFront(member, diagnostics.requests, {
       ...http,
@@ -135,6 +138,7 @@ async function serve(
       hasStalledThread: (): boolean => threads?.hasStalledThread ?? false,
     });
     opened.push(() => front.close(0));
+    readMetrics = front.readMetrics;
     const threads =
       planned &&
       new (await import('./threads/thread-pool.ts')).ThreadPool({
@@ -166,8 +170,9 @@ async function serve(
     front.addMetrics(refusals);
     front.addMetrics(diagnostics);
     if (backup !== null) server.add(backup);
-    server.add(v2);
+    // The console comes first, because it may refuse requests for v2.
     if (webConsole !== null) server.add(webConsole);
+    server.add(v2);
     front.addMetrics(tls);
     if (threads !== null) front.addMetrics(threads);
     // From here on it closes all the others.

@@ -27,6 +27,10 @@ export interface Quota extends Required<QuotaBounds> {
   readonly historyBytes: number;
   /** The keys that the quota found are still being counted, so `keys` and `liveBytes` are too low. */
   readonly isCounting: boolean;
+  /**
+   * The caller may not read the whole prefix, so the usage is given as 0. Only `listOwn` lists such quotas.
+   */
+  readonly isUsageHidden: boolean;
 }
 
 /** The bound on leases holds for the cluster, and the others for each member. */
@@ -73,10 +77,12 @@ export class Quotas {
 
   /** The quotas whose prefixes begin with `prefix`, in order. Needs read access to all keys under it. */
   async list(prefix: Bytes = '', options: CallOptions = {}): Promise<readonly Quota[]> {
-    const request = { prefix: copyBytes(prefix) };
-    return (await this.rpc.unary(QUORATE.QuotaList, request, 'read', callOptions(options))).quotas.map(
-      toQuota,
-    );
+    return this.query({ prefix: copyBytes(prefix) }, options);
+  }
+
+  /** The quotas on any key that the caller may read or write, in order. Every user may ask for them. */
+  listOwn(options: CallOptions = {}): Promise<readonly Quota[]> {
+    return this.query({ own: true }, options);
   }
 
   /**
@@ -87,6 +93,12 @@ export class Quotas {
     const request = { prefix: copyBytes(prefix) };
     return toHeader(
       (await this.rpc.unary(QUORATE.QuotaDelete, request, 'write', callOptions(options))).header,
+    );
+  }
+
+  private async query(request: wire.Init<wire.QuotaListRequest>, options: CallOptions): Promise<Quota[]> {
+    return (await this.rpc.unary(QUORATE.QuotaList, request, 'read', callOptions(options))).quotas.map(
+      toQuota,
     );
   }
 }
@@ -148,6 +160,7 @@ function toQuota(quota: wire.Quota): Quota {
     liveBytes: toCount(quota.liveBytes),
     historyBytes: toCount(quota.historyBytes),
     isCounting: quota.counting,
+    isUsageHidden: quota.usageHidden,
   });
 }
 

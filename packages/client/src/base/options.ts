@@ -17,10 +17,12 @@ export interface TlsOptions {
 
 /**
  * With a name and a password the client logs in when needed and renews expired tokens. A given token is sent
- * as it is and never renewed.
+ * as it is and never renewed. A function is asked for a token at first, and again whenever the server rejects
+ * that. It may return undefined for none.
  */
 export type Credentials =
-  { readonly username: string; readonly password: string } | { readonly token: string };
+  | { readonly username: string; readonly password: string }
+  | { readonly token: string | (() => Promise<string | undefined>) };
 
 export interface ConnectOptions {
   /**
@@ -149,7 +151,8 @@ export interface Settings {
 export function resolveOptions(options: ConnectOptions): Settings {
   const { tls = {}, auth = {} } = checkOptions(options, CONNECT_RULES);
   checkOptions(tls, TLS_RULES);
-  checkOptions(auth, 'token' in auth ? { token: is.string } : { username: is.string, password: is.string });
+  if (!('token' in auth)) checkOptions(auth, { username: is.string, password: is.string });
+  else checkOptions(auth, { token: typeof auth.token === 'function' ? is.function : is.string });
   const endpoints = [options.endpoints ?? []]
     .flat()
     .flatMap((list) => list.split(',').map((name) => name.trim()))

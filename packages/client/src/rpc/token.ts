@@ -15,13 +15,16 @@ type Authenticate = (name: string, password: string) => Promise<string>;
 
 export class TokenCache {
   /** Null when the token is fixed. */
-  private readonly login: (() => Promise<string>) | null = null;
+  private readonly login: (() => Promise<string | undefined>) | null = null;
   private current: Token | null = null;
   private pending: Promise<Token> | null = null;
 
   constructor(credentials: Credentials | undefined, authenticate: Authenticate) {
-    if (credentials === undefined || 'token' in credentials) this.current = { value: credentials?.token };
-    else this.login = () => authenticate(credentials.username, credentials.password);
+    if (credentials === undefined) this.current = { value: undefined };
+    else if (!('token' in credentials))
+      this.login = () => authenticate(credentials.username, credentials.password);
+    else if (typeof credentials.token === 'function') this.login = credentials.token;
+    else this.current = { value: credentials.token };
   }
 
   get isCached(): boolean {

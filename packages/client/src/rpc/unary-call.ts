@@ -9,7 +9,14 @@
  * - A call that a learner rejects is retried if there are other endpoints.
  */
 import { type Codec, services, type UnaryMethod } from '@quorate/proto';
-import { asClientError, type ClientError, forCaller, isRefusal, localError } from '../base/errors.ts';
+import {
+  asClientError,
+  type ClientError,
+  forCaller,
+  isRefusal,
+  localError,
+  timedOut,
+} from '../base/errors.ts';
 import { type CallOptions, defaults } from '../base/options.ts';
 import { type Dispatcher, Job } from './dispatcher.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
@@ -58,6 +65,8 @@ export class UnaryCall<R> extends Job implements UnaryListener {
   private reject!: (failure: Failure) => void;
   private token: Token | undefined;
   private renewals = 0;
+  /** The last refusal for the user's limit, which explains why the call then runs out of time. */
+  private limited: ClientError | undefined;
   private attempt: Cancellable | null = null;
   private pause: ReturnType<typeof setTimeout> | undefined;
 
@@ -123,6 +132,7 @@ export class UnaryCall<R> extends Job implements UnaryListener {
       endpoints.onUnavailable(this.endpoint!.name);
     else if (error.fromServer) dispatcher.answeredAt = Date.now();
     this.endAttempt();
+    this.limited = error.code === 'USER_LIMIT_REACHED' ? error : undefined;
     const isRenewed = this.needsToken && tokens.invalidate(error, this.token!);
     if (isRenewed && this.renewals++ < defaults.tokenRenewals) dispatcher.submit(this);
     else if (this.attempts >= defaults.readAttempts || !mayRetry(error, this.kind, endpoints))
@@ -134,7 +144,8 @@ export class UnaryCall<R> extends Job implements UnaryListener {
   abort(error: ClientError): void {
     const { attempt } = this;
     clearTimeout(this.pause);
-    this.fail(error, attempt !== null);
+    const isLimited = error.code === 'DEADLINE_EXCEEDED' && this.limited !== undefined;
+    this.fail(isLimited ? timedOut(error.message, this.limited) : error, attempt !== null);
     if (attempt === null) return;
     attempt.cancel();
     this.endAttempt();

@@ -1,31 +1,30 @@
 /** Chooses the lines of a unified diff. */
+import { diffArrays } from 'diff/lib/diff/array.js';
 
 export type Edit = readonly [sign: ' ' | '-' | '+', line: string];
 
-/** The cost of a comparison grows with the square of the lines, so a larger change is shown as a whole. */
-const MAX_COMPARED_LINES = 2000;
+/**
+ * The cost of a comparison grows with the square of the lines that differ. With more than so many, all from
+ * the first change to the last is shown as replaced.
+ */
+const MAX_EDITS = 3000;
 const CONTEXT_LINES = 3;
 
-/**
- * The changed lines with a few around them. Null stands for lines that are left out.
- * @param compare finds the shortest edits: Node has a function for that, and a browser needs a library
- */
-export function changedLines(
-  before: readonly string[],
-  after: readonly string[],
-  compare: (removed: string[], added: string[]) => Edit[],
-): (Edit | null)[] {
+/** The changed lines with a few around them, or nothing if none has changed. Null stands for a gap. */
+export function changedLines(before: readonly string[], after: readonly string[]): (Edit | null)[] {
   const shorter = Math.min(before.length, after.length);
   let [head, tail] = [0, 0];
   while (head < shorter && before[head] === after[head]) head++;
   while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
   const [removed, added] = [before.slice(head, before.length - tail), after.slice(head, after.length - tail)];
+  if (removed.length + added.length === 0) return [];
+  const parts = diffArrays(removed, added, { maxEditLength: MAX_EDITS });
   const marked = (sign: Edit[0], lines: readonly string[]): Edit[] => lines.map((line) => [sign, line]);
   const edits = [
     ...marked(' ', before.slice(0, head)),
-    ...(removed.length + added.length > MAX_COMPARED_LINES
+    ...(parts === undefined
       ? [...marked('-', removed), ...marked('+', added)]
-      : compare(removed, added)),
+      : parts.flatMap((part) => marked(part.added ? '+' : part.removed ? '-' : ' ', part.value))),
     ...marked(' ', before.slice(before.length - tail)),
   ];
   const isShown = (at: number): boolean =>

@@ -3,7 +3,7 @@ import { limits } from '@quorate/proto';
 import { equalBytes, idOf } from '../base/bytes.ts';
 import type { KeyValue } from '../base/response.ts';
 import type { RootKeyspace } from '../keyspace/keyspace.ts';
-import { type Op, op } from '../kv/txn.ts';
+import { compare, type Op, op } from '../kv/txn.ts';
 import { type ExportedKey, leaseName } from './export-format.ts';
 
 export interface ImportStep {
@@ -31,18 +31,28 @@ export class Importer {
     });
   }
 
-  /** Carries out the plan of one batch, in one transaction. */
-  async write(steps: readonly ImportStep[]): Promise<void> {
+  /**
+   * Carries out the plan of one batch, in one transaction.
+   * @param options.ifUnchanged writes nothing if one of the keys has changed since the plan
+   * @returns false in that case
+   */
+  async write(steps: readonly ImportStep[], options: { ifUnchanged?: boolean } = {}): Promise<boolean> {
+    const changes = steps.filter(({ change }) => change !== 'unchanged');
+    if (changes.length === 0) return true;
     const puts: Op[] = [];
-    for (const { change, stored, wanted } of steps) {
-      if (change === 'unchanged') continue;
+    for (const { stored, wanted } of changes)
       puts.push(op.put(wanted.key, wanted.value, { lease: await this.#leases.idFor(stored, wanted) }));
-    }
-    if (puts.length > 0)
-      await this.#client.kv
-        .txn()
-        .do(...puts)
-        .commit();
+    const guarded = options.ifUnchanged ? changes : [];
+    const { succeeded } = await this.#client.kv
+      .txn()
+      .if(
+        ...guarded.map(({ stored, wanted }) =>
+          compare.modRevision(wanted.key, '=', stored?.modRevision ?? 0),
+        ),
+      )
+      .do(...puts)
+      .commit();
+    return succeeded;
   }
 }
 

@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { t } from '../lib/preferences.ts';
 import { session } from '../lib/session.ts';
 import { ask, type Question } from '../ui/dialog.tsx';
-import type { Answers } from '../ui/parts.tsx';
+import { type Answers, Field } from '../ui/parts.tsx';
 
 /** Asks before a change of users or roles. */
 export function askChange(
@@ -18,6 +18,23 @@ export function askChange(
       return t('Saved.', '已保存。');
     },
   });
+}
+
+/** A new password, typed twice. `passwordOf` reads it. */
+export function NewPassword({ hint, required }: { hint: string; required: boolean }): VNode {
+  const shared = { type: 'password', autocomplete: 'new-password', required } as const;
+  return (
+    <>
+      <Field label={t('Password', '密码')} name="password" hint={hint} {...shared} />
+      <Field label={t('The password again', '再次输入密码')} name="again" {...shared} />
+    </>
+  );
+}
+
+export function passwordOf(answers: Answers): string {
+  if (answers('password') !== answers('again'))
+    throw new Error(t('The two passwords differ.', '两次输入的密码不一致。'));
+  return answers('password');
 }
 
 /** A role of a user, or a permission of a role. */

@@ -1,13 +1,18 @@
 /** Access: users, roles, what follows from them, and quotas. */
+import { type Auth, toBytes } from '@quorate/client/web';
 import type { VNode } from 'preact';
 import { t } from '../lib/preferences.ts';
-import { mayAdminister, session } from '../lib/session.ts';
+import { logIn, mayAdminister, session } from '../lib/session.ts';
 import { ask } from '../ui/dialog.tsx';
 import { Button, Notice, PageHead, Tabs } from '../ui/parts.tsx';
+import { NewPassword, passwordOf } from './change.tsx';
 import { Matrix } from './matrix.tsx';
 import { Quotas } from './quotas.tsx';
 import { Roles } from './roles.tsx';
 import { Users } from './users.tsx';
+
+/** bcrypt takes no more. */
+const MAX_PASSWORD_BYTES = 72;
 
 export function AccessPage(): VNode {
   const { isAuthEnabled } = session();
@@ -46,20 +51,44 @@ function askEnable(): void {
   ask({
     title: t('Turn authentication on?', '开启认证？'),
     body: (
-      <p>
-        {t(
-          'From then on, every client without a user is refused, and this page asks you to log in. A user named root with the role root must exist first.',
-          '此后所有没有用户身份的客户端都将被拒绝，本页面也会要求登录。必须先存在拥有 root 角色的 root 用户。',
-        )}
-      </p>
+      <>
+        <p>
+          {t(
+            'From then on, every client without a user is refused. So that nobody is locked out, the user root gets the role root and this password first, and this page logs in with it.',
+            '此后所有没有用户身份的客户端都将被拒绝。为避免无人能登录，会先为 root 用户授予 root 角色并设置此密码，本页面随后用它登录。',
+          )}
+        </p>
+        <NewPassword
+          hint={t('It replaces any password that root has now.', '它将替换 root 现有的密码。')}
+          required
+        />
+      </>
     ),
     action: t('Turn it on', '开启认证'),
     isDangerous: true,
-    async run() {
-      await session().client.auth.enable();
+    async run(answers) {
+      const [{ auth }, password] = [session().client, passwordOf(answers)];
+      await prepareRoot(auth, password);
+      await auth.enable();
+      await logIn('root', password);
       return t('Authentication is on.', '认证已开启。');
     },
   });
+}
+
+/**
+ * A cluster checks no password while authentication is off, so the only proof that one works is to set it.
+ * A user that was added without a password ignores a new one, so root is added anew.
+ */
+async function prepareRoot(auth: Auth, password: string): Promise<void> {
+  if (toBytes(password).length > MAX_PASSWORD_BYTES)
+    throw new Error(
+      t(`A password has at most ${MAX_PASSWORD_BYTES} bytes.`, `密码最多 ${MAX_PASSWORD_BYTES} 字节。`),
+    );
+  const old = (await auth.listUsers()).includes('root') ? await auth.getUser('root') : null;
+  if (old !== null) await auth.deleteUser('root');
+  await auth.addUser('root', password);
+  for (const role of new Set(['root', ...(old?.roles ?? [])])) await auth.grantRole('root', role);
 }
 
 function askDisable(): void {

@@ -4,31 +4,23 @@ import { Plus } from 'lucide-preact';
 import type { VNode } from 'preact';
 import { errorText } from '../lib/errors.ts';
 import { count, size } from '../lib/format.ts';
-import { bytesOf, covers, keyOf, prefixSpan, shown, typedKey } from '../lib/keys.ts';
-import { mapFew, useLoad } from '../lib/load.ts';
+import { keyOf } from '../lib/keys.ts';
+import { useLoad } from '../lib/load.ts';
 import { t } from '../lib/preferences.ts';
 import { mayAdminister, session } from '../lib/session.ts';
-import { ask } from '../ui/dialog.tsx';
-import { Await, Bar, Button, Card, Field, fullness, KeyLink, Notice, Table } from '../ui/parts.tsx';
+import { Await, Bar, Button, Card, fullness, KeyLink, Notice, Table } from '../ui/parts.tsx';
+import { askLimit, askQuota, askRemove } from './bounds.tsx';
 
 export function Quotas(): VNode {
   const loaded = useLoad<{ quotas: readonly Quota[]; limits: readonly UserLimit[] }>(
     [],
     async ({ client, signal }) => {
-      const {
-        rights: { isRoot, readable },
-        user,
-      } = session();
-      const prefixes = isRoot
-        ? ['']
-        : readable
-            .map(({ start }) => start.replace(/^\0$/, ''))
-            .filter((start) => covers(readable, prefixSpan(start)));
-      const quotas = await mapFew(prefixes, (prefix) => client.quotas.list(bytesOf(prefix), { signal }));
-      const limits = isRoot
+      const { rights, user } = session();
+      const quotas = await client.quotas.listOwn({ signal });
+      const limits = rights.isRoot
         ? await client.limits.list({ signal })
         : [(await client.limits.get(user, { signal })) ?? []].flat();
-      return { quotas: quotas.flat(), limits };
+      return { quotas, limits };
     },
     { everyMs: 5000 },
   );
@@ -51,10 +43,12 @@ export function Quotas(): VNode {
               <QuotaTable quotas={quotas} />
             ) : (
               <p class="muted pad">
-                {t(
-                  'There are none. A quota keeps one prefix from filling the store.',
-                  '暂无配额。配额可防止某个前缀占满存储。',
-                )}
+                {session().rights.isRoot
+                  ? t(
+                      'There are none. A quota keeps one prefix from filling the store.',
+                      '暂无配额。配额可防止某个前缀占满存储。',
+                    )
+                  : t('None applies to your keys.', '你的键不受任何配额限制。')}
               </p>
             )}
           </Card>
@@ -85,16 +79,21 @@ export function Quotas(): VNode {
   );
 }
 
-/** @param most 0 for no bound */
+/**
+ * @param used null if the user may not know it
+ * @param most 0 for no bound
+ */
 function Used({
   used,
   most,
   format,
 }: {
-  used: number;
+  used: number | null;
   most: number;
   format: (value: number) => string;
 }): VNode {
+  if (used === null)
+    return <span>{most === 0 ? '–' : t(`At most ${format(most)}`, `最多 ${format(most)}`)}</span>;
   if (most === 0) return <span>{format(used)}</span>;
   return (
     <span class="gauge">
@@ -123,16 +122,24 @@ function QuotaTable({ quotas }: { quotas: readonly Quota[] }): VNode {
         },
         {
           title: t('Keys', '键'),
-          cell: ({ keys, maxKeys }) => <Used used={keys} most={maxKeys} format={count} />,
+          cell: ({ keys, maxKeys, isUsageHidden }) => (
+            <Used used={isUsageHidden ? null : keys} most={maxKeys} format={count} />
+          ),
         },
         {
           title: t('Size', '大小'),
-          cell: ({ liveBytes, maxBytes }) => <Used used={liveBytes} most={maxBytes} format={size} />,
+          cell: ({ liveBytes, maxBytes, isUsageHidden }) => (
+            <Used used={isUsageHidden ? null : liveBytes} most={maxBytes} format={size} />
+          ),
         },
         {
           title: t('With history', '含历史'),
           cell: (quota) => (
-            <Used used={quota.liveBytes + quota.historyBytes} most={quota.maxTotalBytes} format={size} />
+            <Used
+              used={quota.isUsageHidden ? null : quota.liveBytes + quota.historyBytes}
+              most={quota.maxTotalBytes}
+              format={size}
+            />
           ),
         },
         mayAdminister() && {
@@ -194,130 +201,4 @@ function LimitTable({ limits }: { limits: readonly UserLimit[] }): VNode {
       ]}
     />
   );
-}
-
-const MB = 1e6;
-
-/** @param unit what 1 in the field stands for */
-function Bound({
-  label,
-  name,
-  value = 0,
-  unit = 1,
-}: {
-  label: string;
-  name: string;
-  value: number | undefined;
-  unit?: number;
-}): VNode {
-  return (
-    <Field
-      label={label}
-      name={name}
-      type="number"
-      min={0}
-      step={unit === 1 ? 1 : 'any'}
-      defaultValue={value ? String(value / unit) : ''}
-    />
-  );
-}
-
-/** An empty field gives 0, which stands for no bound. */
-const bytesOfMb = (text: string): number => Math.round(Number(text) * MB);
-
-function askQuota(old: Quota | null): void {
-  ask({
-    title: old ? t('Edit the quota', '编辑配额') : t('Add a quota', '添加配额'),
-    body: (
-      <>
-        <p>
-          {t(
-            'Writes beyond it are refused, and deletes always pass. An empty field sets no bound.',
-            '超出配额的写入将被拒绝，删除始终允许。留空表示不限。',
-          )}
-        </p>
-        <Field
-          label={t('Prefix', '前缀')}
-          name="prefix"
-          class="mono"
-          defaultValue={old ? shown(old.prefix) : ''}
-          readOnly={old !== null}
-          required={old === null}
-        />
-        <Bound label={t('Most keys', '最多键数')} name="keys" value={old?.maxKeys} />
-        <Bound label={t('Most MB', '最大 MB')} name="bytes" value={old?.maxBytes} unit={MB} />
-        <Bound
-          label={t(
-            'Most MB with history (by default about twice that)',
-            '含历史的最大 MB（默认约为上项的两倍）',
-          )}
-          name="total"
-          value={old?.maxTotalBytes}
-          unit={MB}
-        />
-      </>
-    ),
-    action: t('Save', '保存'),
-    async run(answers) {
-      const bounds = {
-        maxKeys: Number(answers('keys')),
-        maxBytes: bytesOfMb(answers('bytes')),
-        maxTotalBytes: bytesOfMb(answers('total')),
-      };
-      await session().client.quotas.set(bytesOf(typedKey(answers('prefix'))), bounds);
-      return t('Saved.', '已保存。');
-    },
-  });
-}
-
-function askRemove({ prefix }: Quota): void {
-  ask({
-    title: t(`Remove the quota of ${shown(prefix)}?`, `移除 ${shown(prefix)} 的配额？`),
-    body: (
-      <p>{t('Its keys stay, and may then grow without this bound.', '其中的键会保留，之后不再受此限制。')}</p>
-    ),
-    action: t('Remove', '移除'),
-    isDangerous: true,
-    async run() {
-      await session().client.quotas.delete(prefix);
-      return t('The quota is removed.', '配额已移除。');
-    },
-  });
-}
-
-function askLimit(old: UserLimit | null): void {
-  ask({
-    title: t('Limit a user', '限制用户'),
-    body: (
-      <>
-        <p>
-          {t(
-            'Calls beyond a limit wait briefly or are refused. An empty field sets no bound.',
-            '超出限额的调用会短暂等待或被拒绝。留空表示不限。',
-          )}
-        </p>
-        <Field
-          label={t('User', '用户')}
-          name="user"
-          defaultValue={old?.user ?? ''}
-          readOnly={old !== null}
-          required
-        />
-        <Bound label={t('Calls a second', '每秒调用数')} name="calls" value={old?.callsPerSec} />
-        <Bound label={t('MB a second', '每秒 MB')} name="bytes" value={old?.bytesPerSec} unit={MB} />
-        <Bound label={t('Most watches', '最多监视数')} name="watches" value={old?.maxWatches} />
-        <Bound label={t('Most leases', '最多租约数')} name="leases" value={old?.maxLeases} />
-      </>
-    ),
-    action: t('Save', '保存'),
-    async run(answers) {
-      await session().client.limits.set(old?.user ?? answers('user'), {
-        callsPerSec: Number(answers('calls')),
-        bytesPerSec: bytesOfMb(answers('bytes')),
-        maxWatches: Number(answers('watches')),
-        maxLeases: Number(answers('leases')),
-      });
-      return t('Saved.', '已保存。');
-    },
-  });
 }

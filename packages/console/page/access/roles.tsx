@@ -1,9 +1,10 @@
 import { type Access, oneKey, type Permission, prefix, type Role } from '@quorate/client/web';
 import { Plus, ShieldCheck } from 'lucide-preact';
 import type { VNode } from 'preact';
-import { bytesOf, spanOf, spanText, typedKey } from '../lib/keys.ts';
+import { bytesOf, spanOf, spanText, typedPrefix } from '../lib/keys.ts';
 import { t } from '../lib/preferences.ts';
-import { mayAdminister } from '../lib/session.ts';
+import { mayAdminister, session } from '../lib/session.ts';
+import { ask } from '../ui/dialog.tsx';
 import { Await, Button, Card, Empty, Field, Select, Table } from '../ui/parts.tsx';
 import { type Accounts, useAccounts } from './accounts.ts';
 import { askChange, Grant } from './change.tsx';
@@ -122,17 +123,44 @@ function askGrant(role: string): void {
       />
     </>
   );
-  askChange(
-    { title: t(`Add a permission to ${role}`, `为 ${role} 添加权限`), body, action: t('Add', '添加') },
-    (auth, answers) => {
-      const text = answers('keys');
-      const key = bytesOf(typedKey(text.replace(/\*$/, '')));
-      return auth.grantPermission(
-        role,
-        answers('access') as Access,
-        text.endsWith('*') ? prefix(key) : oneKey(key),
+  ask({
+    title: t(`Add a permission to ${role}`, `为 ${role} 添加权限`),
+    body,
+    action: t('Add', '添加'),
+    async run(answers) {
+      const [text, access, { auth }] = [answers('keys'), answers('access') as Access, session().client];
+      const key = bytesOf(typedPrefix(text));
+      const range = text.endsWith('*') ? prefix(key) : oneKey(key);
+      const keys = spanText(spanOf(range));
+      const old = (await auth.getRole(role)).permissions.find(
+        (each) => spanText(spanOf(each.range)) === keys,
       );
+      if (old !== undefined && old.access !== access) return void askReplace(role, old, access);
+      await auth.grantPermission(role, access, range);
+      return t('Saved.', '已保存。');
     },
+  });
+}
+
+/** A role has one permission for each range. */
+function askReplace(role: string, { range, access: old }: Permission, access: Access): void {
+  const [keys, from, to] = [spanText(spanOf(range)), accessText(old), accessText(access)];
+  const body = (
+    <p>
+      {t(
+        `The role ${role} has "${from}" for ${keys}. Afterwards it has only "${to}".`,
+        `角色 ${role} 对 ${keys} 已有“${from}”权限，替换后将只有“${to}”权限。`,
+      )}
+    </p>
+  );
+  askChange(
+    {
+      title: t('Replace the permission?', '替换此权限？'),
+      body,
+      action: t('Replace', '替换'),
+      isDangerous: true,
+    },
+    (auth) => auth.grantPermission(role, access, range),
   );
 }
 

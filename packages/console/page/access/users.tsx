@@ -5,7 +5,7 @@ import { t } from '../lib/preferences.ts';
 import { mayAdminister, session } from '../lib/session.ts';
 import { Await, Button, Card, Empty, Field, Select, Table } from '../ui/parts.tsx';
 import { type Accounts, useAccounts } from './accounts.ts';
-import { askChange, Grant } from './change.tsx';
+import { askChange, Grant, NewPassword, passwordOf } from './change.tsx';
 
 export function Users(): VNode {
   return (
@@ -25,8 +25,8 @@ export function Users(): VNode {
             <Empty icon={UsersIcon} title={t('There are no users', '没有用户')}>
               <p>
                 {t(
-                  'Begin with one named root, and grant it the role root.',
-                  '请先创建 root 用户并授予 root 角色。',
+                  'Turning authentication on adds the first, which is named root.',
+                  '开启认证时会创建第一个用户 root。',
                 )}
               </p>
             </Empty>
@@ -107,11 +107,8 @@ function askAdd(): void {
   const body = (
     <>
       <Field label={t('Name', '名称')} name="name" required />
-      <Field
-        label={t('Password', '密码')}
-        name="password"
-        type="password"
-        autocomplete="new-password"
+      <NewPassword
+        required={false}
         hint={t(
           'Leave it empty for a user who is known only by a client certificate.',
           '仅通过客户端证书识别的用户可留空。',
@@ -120,7 +117,7 @@ function askAdd(): void {
     </>
   );
   askChange({ title: t('Add a user', '添加用户'), body, action: t('Add', '添加') }, (auth, answers) =>
-    auth.addUser(answers('name'), answers('password') || null),
+    auth.addUser(answers('name'), passwordOf(answers) || null),
   );
 }
 
@@ -154,18 +151,14 @@ function askRevoke(user: string, role: string): void {
 
 function askPassword(user: string): void {
   const body = (
-    <Field
-      label={t('New password', '新密码')}
-      name="password"
-      type="password"
-      autocomplete="new-password"
+    <NewPassword
       hint={t('Clients that use the old one are logged out.', '使用旧密码的客户端将被登出。')}
       required
     />
   );
   askChange(
     { title: t(`Change the password of ${user}`, `修改 ${user} 的密码`), body, action: t('Change', '修改') },
-    (auth, answers) => auth.changePassword(user, answers('password')),
+    (auth, answers) => auth.changePassword(user, passwordOf(answers)),
   );
 }
 

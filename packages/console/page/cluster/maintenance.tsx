@@ -3,9 +3,10 @@ import type { Alarm } from '@quorate/client/web';
 import { download } from '../lib/download.ts';
 import { size } from '../lib/format.ts';
 import { t } from '../lib/preferences.ts';
-import { reach, session } from '../lib/session.ts';
+import { session } from '../lib/session.ts';
 import { ask } from '../ui/dialog.tsx';
 import { Field } from '../ui/parts.tsx';
+import { defragment } from './members.ts';
 import type { ClusterState, MemberState } from './state.ts';
 
 /** The length of the SHA-256 that ends a whole snapshot. */
@@ -23,6 +24,7 @@ export function askSnapshot(): void {
       </p>
     ),
     action: t('Download', '下载'),
+    canStop: true,
     async run(_, { signal, report }) {
       const parts: Blob[] = [];
       let total = 0;
@@ -40,7 +42,7 @@ export function askSnapshot(): void {
 }
 
 export function askCompact({ members }: ClusterState): void {
-  const revision = Math.max(1, ...members.map(({ status }) => status?.header.revision ?? 0));
+  const revision = Math.max(1, ...members.map(({ status }) => status?.revision ?? 0));
   ask({
     title: t('Compact the history?', '压缩历史？'),
     body: (
@@ -85,7 +87,7 @@ export function askDefragment(member: MemberState): void {
     ),
     action: t('Defragment', '碎片整理'),
     async run() {
-      await (await reach(member)).client.maintenance.defragment({ timeoutMs: Number.POSITIVE_INFINITY });
+      await defragment(member.id);
       return t(`${member.title} is defragmented.`, `${member.title} 的碎片已整理。`);
     },
   });

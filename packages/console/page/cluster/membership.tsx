@@ -3,13 +3,13 @@
 import { startEnvironment } from '@quorate/client/tools';
 import { services } from '@quorate/proto';
 import { t } from '../lib/preferences.ts';
-import { reach, session } from '../lib/session.ts';
+import { clientFor, findMember, HOME, session, site } from '../lib/session.ts';
 import { ask } from '../ui/dialog.tsx';
 import { Field, Notice } from '../ui/parts.tsx';
+import { makeLeader } from './members.ts';
 import type { ClusterState, MemberState } from './state.ts';
 
 const { MemberAdd, MemberRemove, MemberPromote } = services['etcdserverpb.Cluster'];
-const { MoveLeader } = services['etcdserverpb.Maintenance'];
 
 export function askLead(member: MemberState, leader: MemberState): void {
   ask({
@@ -24,7 +24,7 @@ export function askLead(member: MemberState, leader: MemberState): void {
     ),
     action: t('Make leader', '设为领导者'),
     async run() {
-      await (await reach(leader)).client.call(MoveLeader, { targetID: member.id }, 'write');
+      await makeLeader(member.id, leader.id);
       return t(`${member.title} leads now.`, `${member.title} 现在是领导者。`);
     },
   });
@@ -41,6 +41,12 @@ export function askAdd(): void {
             '它将以没有投票权的学习者身份加入，即使始终未启动也不影响集群。待其追上进度后再提升。',
           )}
         </p>
+        <p class="muted">
+          {t(
+            'A cluster that quorate init has made grows by quorate join instead, which also issues the certificates.',
+            '由 quorate init 创建的集群请改用 quorate join 添加成员，它还会签发证书。',
+          )}
+        </p>
         <Field label={t('Name', '名称')} name="name" pattern="[\w.\-]+" required />
         <Field
           label={t('Peer URL', '对等 URL')}
@@ -53,7 +59,10 @@ export function askAdd(): void {
     ),
     action: t('Add', '添加'),
     async run(answers) {
-      const peerURLs = [answers('url')];
+      const [name, peerURLs] = [answers('name'), [answers('url')]];
+      // The cluster learns the name only when the member starts, and would take it twice.
+      if ((await session().client.cluster.memberList()).members.some((each) => each.name === name))
+        throw new Error(t(`A member named ${name} exists already.`, `名为 ${name} 的成员已存在。`));
       const { member, members } = await session().client.call(
         MemberAdd,
         { peerURLs, isLearner: true },
@@ -70,7 +79,7 @@ export function askAdd(): void {
               )}
             </p>
             <pre class="card code plain">
-              {startEnvironment(answers('name'), member!.ID, peerURLs, members, JSON.stringify)}
+              {startEnvironment(name, member!.ID, peerURLs, members, JSON.stringify)}
             </pre>
           </>
         ),
@@ -103,11 +112,9 @@ export function askPromote(member: MemberState): void {
 }
 
 export function askRemove(member: MemberState, { members }: ClusterState): void {
+  const hexId = member.id.toString(16);
   const voters = members.filter(({ id, isLearner }) => id !== member.id && !isLearner);
-  const [answering, needed] = [
-    voters.filter(({ status }) => status).length,
-    Math.floor(voters.length / 2) + 1,
-  ];
+  const [answering, needed] = [voters.filter(({ isUp }) => isUp).length, Math.floor(voters.length / 2) + 1];
   ask({
     title: t(`Remove ${member.title} from the cluster?`, `从集群中移除 ${member.title}？`),
     body: (
@@ -134,7 +141,17 @@ export function askRemove(member: MemberState, { members }: ClusterState): void 
     action: t('Remove', '移除'),
     isDangerous: true,
     async run() {
-      await session().client.call(MemberRemove, { ID: member.id }, 'write');
+      // The others stop serving a page of the removed member, so the page moves to one of them.
+      const isHome = site.value!.members?.some(({ id, origins }) => id === hexId && origins.includes(HOME));
+      const next = isHome
+        ? await findMember(({ state, memberId }) => state === 'ok' && memberId !== hexId)
+        : null;
+      await (next === null ? session().client : clientFor(next)).call(
+        MemberRemove,
+        { ID: member.id },
+        'write',
+      );
+      if (next !== null) setTimeout(() => location.assign(`${next}/console/#/cluster`));
       return t(`${member.title} is removed.`, `${member.title} 已移除。`);
     },
   });

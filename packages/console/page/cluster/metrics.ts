@@ -17,6 +17,17 @@ export interface Reading {
 /** Null stands for a gap in a chart. */
 export type Figures = Readonly<Record<'callsPerSec' | 'latencyMs' | 'syncMs' | 'memoryBytes', number | null>>;
 
+/** Those that `parseMetrics` reads. */
+export const METRIC_NAMES: readonly string[] = [
+  'etcd_server_has_leader',
+  'etcd_server_request_duration_seconds_bucket',
+  'etcd_disk_wal_fsync_duration_seconds_bucket',
+  'grpc_server_handling_seconds_bucket',
+  'grpc_server_started_total',
+  'process_resident_memory_bytes',
+  'quorate_backup_lag_seconds',
+];
+
 /** Null if the text has no metrics. */
 export function parseMetrics(text: string, timeMs: number): Reading | null {
   const sum = (name: string): number | null =>

@@ -2,6 +2,7 @@
 import type { Alarm } from '@quorate/client/web';
 import { Camera, Plus, Scissors } from 'lucide-preact';
 import type { ComponentChildren, VNode } from 'preact';
+import { needsLogin } from '../lib/errors.ts';
 import { count, duration, milliseconds, size } from '../lib/format.ts';
 import { useLoad } from '../lib/load.ts';
 import { t } from '../lib/preferences.ts';
@@ -15,6 +16,15 @@ import { type ClusterState, type MemberState, readCluster } from './state.ts';
 
 export function Overview(): VNode {
   const loaded = useLoad<ClusterState>([], readCluster, { everyMs: 2000 });
+  if (!session().areRightsKnown && needsLogin(loaded.error))
+    return (
+      <p class="muted">
+        {t(
+          'The members tell more only to a user who is logged in. ctl doctor can ask them with a certificate.',
+          '更多成员信息仅对已登录用户提供。ctl doctor 可使用证书查询。',
+        )}
+      </p>
+    );
   return (
     <Await of={loaded}>
       {(cluster) => (
@@ -105,7 +115,9 @@ function Figure({
   return (
     <div class="card">
       <dt>{name}</dt>
-      <dd class="figure">{value}</dd>
+      <dd class="figure" title={value}>
+        {value}
+      </dd>
       <dd class="muted">{children}</dd>
     </div>
   );
@@ -114,16 +126,19 @@ function Figure({
 function Figures({ cluster: { members, leader } }: { cluster: ClusterState }): VNode {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const spare = voters.filter(({ status }) => status).length - (Math.floor(voters.length / 2) + 1);
+  const spare = voters.filter(({ isUp }) => isUp).length - (Math.floor(voters.length / 2) + 1);
   const [largest] = statuses.toSorted((a, b) => b.dbSizeBytes - a.dbSizeBytes);
   const quota = largest?.dbSizeQuotaBytes ?? 0;
   const share = (largest?.dbSizeBytes ?? 0) / quota;
   const lags = members.flatMap(({ reading }) => reading?.backupLagSec ?? []);
-  const revision = Math.max(0, ...statuses.map(({ header }) => header.revision));
+  const revision = Math.max(0, ...statuses.map((status) => status.revision));
   const isAllKnown = members.every(({ reading }) => reading !== null);
   return (
     <dl class="figures">
-      <Figure name={t('Answering', '有响应的成员')} value={`${statuses.length} / ${members.length}`}>
+      <Figure
+        name={t('Answering', '有响应的成员')}
+        value={`${members.filter(({ isUp }) => isUp).length} / ${members.length}`}
+      >
         {spare > 0
           ? t(`${spare} may fail without an outage`, `可再容忍 ${spare} 个故障`)
           : spare === 0
@@ -186,7 +201,7 @@ function Members({ cluster }: { cluster: ClusterState }): VNode {
             kind: 'wide',
             cell: ({ title, clientUrls, peerUrls }) => (
               <>
-                <strong>{title}</strong> <span class="muted url">{clientUrls[0] ?? peerUrls[0]}</span>
+                <strong>{title}</strong> <span class="muted">{clientUrls[0] ?? peerUrls[0]}</span>
               </>
             ),
           },
@@ -214,17 +229,12 @@ function Members({ cluster }: { cluster: ClusterState }): VNode {
           },
         ]}
       />
-      {members.some(({ status, name }) => status === null && name !== '') && (
+      {members.some(({ isUp, name }) => !isUp && name !== '') && (
         <p class="card-foot">
-          {session().site.servedBy === 'member'
-            ? t(
-                'A member without an answer is down, or this browser cannot use its address. ctl console can also ask members that a browser cannot.',
-                '无响应的成员可能已宕机，也可能是本浏览器无法使用其地址。ctl console 还能访问浏览器无法访问的成员。',
-              )
-            : t(
-                'A member without an answer is down, or its address cannot be reached from this machine.',
-                '无响应的成员可能已宕机，也可能是本机无法访问其地址。',
-              )}
+          {t(
+            'A member without an answer is down, or cut off from the one that this page asks.',
+            '无响应的成员可能已宕机，也可能与本页面所询问的成员断开了连接。',
+          )}
         </p>
       )}
     </Card>
@@ -233,14 +243,14 @@ function Members({ cluster }: { cluster: ClusterState }): VNode {
 
 function Role({ member, leads }: { member: MemberState; leads: boolean }): VNode {
   if (member.name === '') return <Badge tone="warning">{t('Not started', '未启动')}</Badge>;
-  if (member.status === null) return <Badge tone="bad">{t('No answer', '无响应')}</Badge>;
+  if (!member.isUp) return <Badge tone="bad">{t('No answer', '无响应')}</Badge>;
   if (leads) return <Badge tone="good">{t('Leader', '领导者')}</Badge>;
   return <Badge>{member.isLearner ? t('Learner', '学习者') : t('Follower', '跟随者')}</Badge>;
 }
 
 function Actions({ member, cluster }: { member: MemberState; cluster: ClusterState }): VNode {
   const { leader, members } = cluster;
-  const answers = member.status !== null;
+  const answers = member.isUp;
   return (
     <>
       {answers && member.isLearner && (
@@ -253,7 +263,7 @@ function Actions({ member, cluster }: { member: MemberState; cluster: ClusterSta
           {t('Make leader', '设为领导者')}
         </Button>
       )}
-      {answers && (
+      {member.status !== null && (
         <Button kind="quiet" onClick={() => askDefragment(member)}>
           {t('Defragment', '碎片整理')}
         </Button>

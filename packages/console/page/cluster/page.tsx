@@ -17,7 +17,7 @@ export function ClusterPage(): VNode {
       <Tabs
         tabs={[
           ['members', t('Overview', '概览'), Overview],
-          ['space', t('Space', '空间'), SpaceByPrefix],
+          session().areRightsKnown && ['space', t('Space', '空间'), SpaceByPrefix],
           session().rights.isRoot && ['top', t('Top', '热点'), TopActivity],
         ]}
       />

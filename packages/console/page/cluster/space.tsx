@@ -1,13 +1,15 @@
 /** What fills the store: by prefix, by key and by user. */
 import type { Space, Usage } from '@quorate/client/web';
+import { FolderTree } from 'lucide-preact';
 import type { ComponentChildren, VNode } from 'preact';
+import { nullIfDenied } from '../lib/errors.ts';
 import { count, keyCount, size } from '../lib/format.ts';
 import { bytesOf, covers, foldersOf, type Key, keyOf, prefixSpan, shown } from '../lib/keys.ts';
 import { useLoad } from '../lib/load.ts';
 import { t } from '../lib/preferences.ts';
 import { link, route } from '../lib/route.ts';
 import { session } from '../lib/session.ts';
-import { Await, Bar, Card, KeyLink, Table } from '../ui/parts.tsx';
+import { Await, Bar, Button, Card, KeyLink, Notice, Table } from '../ui/parts.tsx';
 
 const TIMEOUT_MS = 60_000;
 
@@ -37,13 +39,17 @@ export function SpaceByPrefix(): VNode {
 }
 
 function Spaces({ start }: { start: Key }): VNode {
-  const loaded = useLoad<Usage>([start], async ({ client, signal }) => {
+  const loaded = useLoad<Usage & { readonly unlistedBytes: number }>([start], async ({ client, signal }) => {
     const read = (prefix: Uint8Array): Promise<Usage> =>
       client.inspect.usage(prefix, { signal, timeoutMs: TIMEOUT_MS });
     const usage = await read(bytesOf(start));
     // Where all keys begin with a slash, the first level says nothing.
     const isOneFolder = start === '' && usage.children.length === 1 && keyOf(usage.children[0]!.name) === '/';
-    return isOneFolder ? await read(bytesOf('/')) : usage;
+    // etcd counts no history by key. So that, with the store's own overhead, is all that the keys leave over.
+    const isPartial = start === '' && usage.total.historyBytes === null;
+    const status = isPartial ? await client.maintenance.status({ signal }).catch(nullIfDenied) : null;
+    const unlistedBytes = Math.max(0, (status?.dbSizeInUseBytes ?? 0) - usage.total.liveBytes);
+    return { ...(isOneFolder ? await read(bytesOf('/')) : usage), unlistedBytes };
   });
   const folders = ['', ...foldersOf(start)].filter((folder) => folder !== start && isReadable(folder));
   const title = (
@@ -70,8 +76,21 @@ function Spaces({ start }: { start: Key }): VNode {
     );
   return (
     <Await of={loaded}>
-      {({ total, children, more, largestKeys, writers }) => (
+      {({ total, children, more, largestKeys, writers, unlistedBytes }) => (
         <>
+          {total.historyBytes === null && (
+            <Notice tone={unlistedBytes > total.liveBytes ? 'warning' : 'info'}>
+              {t(
+                'etcd does not tell whose history fills its store, so only current values are listed.',
+                'etcd 不提供各个键的历史占用，因此仅列出当前值。',
+              )}{' '}
+              {unlistedBytes > 0 &&
+                t(
+                  `History and overhead take another ${size(unlistedBytes)}. A compaction frees the history.`,
+                  `历史和额外开销另占 ${size(unlistedBytes)}，压缩可释放历史。`,
+                )}
+            </Notice>
+          )}
           <Card
             title={title}
             actions={
@@ -80,7 +99,12 @@ function Spaces({ start }: { start: Key }): VNode {
               </span>
             }
           >
-            <SpaceTable title={t('Prefix', '前缀')} rows={children} total={total} name={child} />
+            <SpaceTable
+              title={t('Prefix', '前缀')}
+              rows={children}
+              totalBytes={bytesIn(total) + unlistedBytes}
+              name={child}
+            />
             {more && <p class="card-foot">{t('Only the largest are listed.', '仅列出最大的几项。')}</p>}
           </Card>
           <div class="grid">
@@ -114,12 +138,13 @@ function Spaces({ start }: { start: Key }): VNode {
 function SpaceTable({
   title,
   rows,
-  total,
+  totalBytes,
   name,
 }: {
   title: string;
   rows: readonly Space[];
-  total?: Space;
+  /** For rows that are keys and folders. */
+  totalBytes?: number;
   name: (name: Key) => ComponentChildren;
 }): VNode {
   return (
@@ -129,12 +154,12 @@ function SpaceTable({
       id={(row) => keyOf(row.name)}
       columns={[
         { title, kind: 'wide', cell: (row) => name(keyOf(row.name)) },
-        total !== undefined && {
+        totalBytes !== undefined && {
           title: t('Share', '占比'),
           cell: (row) => (
             <span class="gauge">
-              <Bar share={bytesIn(row) / bytesIn(total)} />
-              {count((100 * bytesIn(row)) / bytesIn(total))} %
+              <Bar share={bytesIn(row) / totalBytes} />
+              {count((100 * bytesIn(row)) / totalBytes)} %
             </span>
           ),
         },
@@ -144,6 +169,19 @@ function SpaceTable({
           title: t('History', '历史'),
           kind: 'number',
           cell: ({ historyBytes }) => (historyBytes === null ? '–' : size(historyBytes)),
+        },
+        totalBytes !== undefined && {
+          title: t('Actions', '操作'),
+          kind: 'actions',
+          cell: ({ name: folder }) =>
+            keyOf(folder).endsWith('/') && (
+              <Button
+                kind="quiet"
+                icon={FolderTree}
+                label={t(`Open the folder ${shown(folder)}`, `打开目录 ${shown(folder)}`)}
+                href={link('keys', { prefix: keyOf(folder) })}
+              />
+            ),
         },
       ]}
     />

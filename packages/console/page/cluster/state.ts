@@ -1,16 +1,30 @@
-/** Asks every member how it is doing. A member that is down, or a lost quorum, does not hide the others. */
-import type { Alarm, Member, Status } from '@quorate/client/web';
+/** How every member is doing. A member that is down, or a lost quorum, does not hide the others. */
+import type { Alarm, Member } from '@quorate/client/web';
+import type { MemberReport } from '@quorate/proto';
 import type { Loading } from '../lib/load.ts';
-import { health, reach } from '../lib/session.ts';
+import { health } from '../lib/session.ts';
+import { readReports } from './members.ts';
 import { type Figures, figuresOf, parseMetrics, type Reading } from './metrics.ts';
+
+export interface MemberStatus {
+  readonly revision: number;
+  readonly leader: bigint;
+  readonly raftTerm: number;
+  readonly raftIndex: number;
+  readonly raftAppliedIndex: number;
+  readonly dbSizeBytes: number;
+  readonly dbSizeInUseBytes: number;
+  readonly dbSizeQuotaBytes: number;
+}
 
 export interface MemberState extends Member {
   /** Its name, or its id until it has one. */
   readonly title: string;
   /** Quorate's own release, if the member tells it. */
   readonly version: string;
-  /** Null if it did not answer this browser. */
-  readonly status: Status | null;
+  readonly isUp: boolean;
+  /** Null if it is not up, or runs a release that cannot tell another member. */
+  readonly status: MemberStatus | null;
   readonly reading: Reading | null;
 }
 
@@ -37,13 +51,12 @@ let readings = new Map<bigint, Reading | undefined>();
 let alarms: readonly Alarm[] = [];
 
 export async function readCluster({ client, signal }: Loading<ClusterState>): Promise<ClusterState> {
-  const listed = await client.cluster.memberList({ serializable: true, signal });
   // Alarms need a quorum. Without one, the last that are known stay.
   const alarmsRead =
     health.value === 'ok'
       ? client.maintenance.alarms({ timeoutMs: TIMEOUT_MS, signal }).catch(() => alarms)
       : alarms;
-  const members = await Promise.all(listed.members.map((member) => readMember(member, signal)));
+  const members = (await readReports(client, signal)).map(stateOf);
   alarms = await alarmsRead;
   signal.throwIfAborted();
   members.sort((a, b) => a.title.localeCompare(b.title, undefined, { numeric: true }));
@@ -61,24 +74,24 @@ export async function readCluster({ client, signal }: Loading<ClusterState>): Pr
   return { members, leader: members.find(({ id }) => id === latest?.leader), alarms, points };
 }
 
-async function readMember(member: Member, signal: AbortSignal): Promise<MemberState> {
-  const title = member.name || member.id.toString(16);
-  const silent = { ...member, title, version: '–', status: null, reading: null };
-  try {
-    const { url, client, build } = await reach(member);
-    const status = await client.maintenance.status({ timeoutMs: TIMEOUT_MS, signal });
-    // The address may be that of a load balancer.
-    if (status.header.memberId !== member.id) return silent;
-    const options = {
-      signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
-      cache: 'no-store',
-    } as const;
-    const metrics = await fetch(`${url}/metrics`, options)
-      .then((response) => response.text())
-      .catch(() => '');
-    const version = build ?? `etcd API ${status.version}`;
-    return { ...member, title, version, status, reading: parseMetrics(metrics, Date.now()) };
-  } catch {
-    return silent;
-  }
+function stateOf({ member, isUp, status, build, metrics }: MemberReport): MemberState {
+  const { ID: id, name, peerURLs: peerUrls, clientURLs: clientUrls, isLearner } = member!;
+  return {
+    ...{ id, name, peerUrls, clientUrls, isLearner, isUp },
+    title: name || id.toString(16),
+    version: build || (status ? `etcd API ${status.version}` : '–'),
+    status: status
+      ? {
+          revision: Number(status.header!.revision),
+          leader: status.leader,
+          raftTerm: Number(status.raftTerm),
+          raftIndex: Number(status.raftIndex),
+          raftAppliedIndex: Number(status.raftAppliedIndex),
+          dbSizeBytes: Number(status.dbSize),
+          dbSizeInUseBytes: Number(status.dbSizeInUse),
+          dbSizeQuotaBytes: Number(status.dbSizeQuota),
+        }
+      : null,
+    reading: parseMetrics(metrics, Date.now()),
+  };
 }

@@ -76,12 +76,7 @@ function LeaseTable({ leases }: { leases: readonly Lease[] }): VNode {
         {
           title: t('Actions', '操作'),
           kind: 'actions',
-          cell: (lease) =>
-            mayRevoke(lease) && (
-              <Button kind="quiet" onClick={() => askRevoke(lease)}>
-                {t('Revoke', '撤销')}
-              </Button>
-            ),
+          cell: (lease) => <Revoke lease={lease} />,
         },
       ]}
     />
@@ -106,8 +101,15 @@ function Keys({ keys }: { keys: readonly Uint8Array[] }): VNode {
   );
 }
 
-function mayRevoke({ keys }: Lease): boolean {
-  return mayAdminister() || (keys.length > 0 && keys.every((key) => mayWrite(keySpan(keyOf(key)))));
+export function Revoke({ lease }: { lease: Lease }): VNode | null {
+  const { keys } = lease;
+  if (!mayAdminister() && (keys.length === 0 || !keys.every((key) => mayWrite(keySpan(keyOf(key))))))
+    return null;
+  return (
+    <Button kind="quiet" onClick={() => askRevoke(lease)}>
+      {t('Revoke', '撤销')}
+    </Button>
+  );
 }
 
 function askRevoke({ id, keys }: Lease): void {

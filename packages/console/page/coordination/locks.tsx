@@ -11,8 +11,10 @@ import { type Loading, mapFew, useLoad } from '../lib/load.ts';
 import { t } from '../lib/preferences.ts';
 import { link } from '../lib/route.ts';
 import { preview } from '../lib/values.ts';
+import { Author, useOrigin } from '../ui/author.tsx';
 import { Countdown, type Lease } from '../ui/countdown.tsx';
 import { Await, Badge, Card, Empty, Notice, ShowMore, Table } from '../ui/parts.tsx';
+import { Revoke } from './leases.tsx';
 import { readLeases } from './read.ts';
 
 interface Line {
@@ -25,7 +27,9 @@ interface Line {
 interface Lines {
   readonly lines: readonly Line[];
   readonly leases: ReadonlyMap<bigint, Lease>;
+  /** Whether a greater limit would look at more leases, and whether any were left out at all. */
   readonly hasMore: boolean;
+  readonly isComplete: boolean;
 }
 
 const SHOWN_ENTRIES = 100;
@@ -34,7 +38,7 @@ const RECIPES_PREFIX = '/quorate/';
 
 async function readLines(loading: Loading<Lines>, limit: number): Promise<Lines> {
   const { client, signal } = loading;
-  const { items, hasMore } = await readLeases(loading, limit);
+  const { items, hasMore, isPartial } = await readLeases(loading, limit);
   const names = items.flatMap(({ id, keys }) =>
     keys.map(keyOf).flatMap((key) => {
       const slash = key.lastIndexOf('/');
@@ -55,25 +59,26 @@ async function readLines(loading: Loading<Lines>, limit: number): Promise<Lines>
     lines: lines.filter(({ entries }) => entries.length > 0),
     leases: new Map(items.map((lease) => [lease.id, lease])),
     hasMore,
+    isComplete: !hasMore && !isPartial,
   };
 }
 
 export function Locks(): VNode {
-  const [limit, setLimit] = useState(200);
+  const [limit, setLimit] = useState(2000);
   const loaded = useLoad<Lines>([], (loading) => readLines(loading, limit), { everyMs: 3000, extent: limit });
   return (
     <Await of={loaded}>
-      {({ lines, leases, hasMore }) => (
+      {({ lines, leases, hasMore, isComplete }) => (
         <>
-          {hasMore && (
-            <Notice tone="info" action={<ShowMore onClick={() => setLimit(4 * limit)} />}>
+          {!isComplete && (
+            <Notice tone="warning" action={hasMore && <ShowMore onClick={() => setLimit(4 * limit)} />}>
               {t(
-                `These are the ones that the first ${count(limit)} leases hold or wait for.`,
-                `此处仅包含前 ${count(limit)} 个租约持有或等待的锁。`,
+                `Only ${count(leases.size)} leases have been looked at, so locks may be missing here.`,
+                `仅检查了 ${count(leases.size)} 个租约，此处可能遗漏部分锁。`,
               )}
             </Notice>
           )}
-          {lines.length === 0 && (
+          {lines.length === 0 && isComplete && (
             <Card>
               <Empty
                 icon={Lock}
@@ -90,6 +95,11 @@ export function Locks(): VNode {
       )}
     </Await>
   );
+}
+
+function Contender({ kv }: { kv: KeyValue }): VNode {
+  const origin = useOrigin(kv.key, kv.modRevision);
+  return origin === null ? <span>–</span> : <Author origin={origin} />;
 }
 
 function LineCard({
@@ -126,6 +136,7 @@ function LineCard({
                 <Badge>{t('Waits', '等待')}</Badge>
               ),
           },
+          { title: t('Who', '持有者'), cell: (kv) => <Contender kv={kv} /> },
           {
             title: t('Lease', '租约'),
             cell: ({ key, lease }) => (
@@ -147,6 +158,11 @@ function LineCard({
             title: t('Since revision', '起始修订版本'),
             kind: 'number',
             cell: ({ createRevision }) => createRevision,
+          },
+          {
+            title: t('Actions', '操作'),
+            kind: 'actions',
+            cell: ({ lease }) => leases.has(lease) && <Revoke lease={leases.get(lease)!} />,
           },
         ]}
       />

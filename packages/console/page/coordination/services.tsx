@@ -3,40 +3,63 @@ import { hostPort, type Instance, SERVICES_PREFIX, ServiceRegistry } from '@quor
 import { Network } from 'lucide-preact';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { nullIfDenied } from '../lib/errors.ts';
 import { count } from '../lib/format.ts';
 import { type Loading, mapFew, useLoad } from '../lib/load.ts';
 import { t } from '../lib/preferences.ts';
-import { Await, Badge, Card, Empty, ShowMore, Table } from '../ui/parts.tsx';
+import { Await, Badge, Card, Empty, Notice, ShowMore, Table } from '../ui/parts.tsx';
 import { folderNames, nullIfForeign, type Part } from './read.ts';
+
+/** `unknown` stands for a result that may be outdated. */
+type Health = Instance['status'] | 'unknown';
 
 interface Service {
   readonly name: string;
-  readonly instances: readonly Instance[];
+  readonly instances: readonly (Omit<Instance, 'status'> & { readonly status: Health })[];
 }
 
-const TONES = { passing: 'good', failing: 'bad', pending: 'warning' } as const;
-const WORST_FIRST: readonly Instance['status'][] = ['failing', 'pending', 'passing'];
+interface Registry extends Part<Service> {
+  /** A full store refuses the results of checks too. */
+  readonly isFull: boolean;
+}
 
-async function readServices(loading: Loading<Part<Service>>, limit: number): Promise<Part<Service>> {
+const TONES = { passing: 'good', failing: 'bad', pending: 'warning', unknown: 'warning' } as const;
+const WORST_FIRST: readonly Health[] = ['failing', 'unknown', 'pending', 'passing'];
+
+async function readServices(loading: Loading<Registry>, limit: number): Promise<Registry> {
+  const { client, signal } = loading;
   const { items, hasMore } = await folderNames(loading, SERVICES_PREFIX, limit);
-  const registry = new ServiceRegistry(loading.client);
-  const services = await mapFew(items, async (name) => ({
-    name,
-    instances: (await registry.list(name, { all: true }).catch(nullIfForeign))?.instances ?? [],
-  }));
-  return { items: services.filter(({ instances }) => instances.length > 0), hasMore };
+  const alarms = await client.maintenance.alarms({ signal }).catch(nullIfDenied);
+  const isFull = alarms?.some(({ kind }) => kind === 'NOSPACE') ?? false;
+  const registry = new ServiceRegistry(client);
+  const services = await mapFew(items, async (name): Promise<Service> => {
+    const found = (await registry.list(name, { all: true }).catch(nullIfForeign))?.instances ?? [];
+    return {
+      name,
+      instances: found.map((each) => (isFull && each.check ? { ...each, status: 'unknown' } : each)),
+    };
+  });
+  return { items: services.filter(({ instances }) => instances.length > 0), hasMore, isFull };
 }
 
 export function Services(): VNode {
   const [limit, setLimit] = useState(25);
-  const loaded = useLoad<Part<Service>>([], (loading) => readServices(loading, limit), {
+  const loaded = useLoad<Registry>([], (loading) => readServices(loading, limit), {
     everyMs: 3000,
     extent: limit,
   });
   return (
     <Await of={loaded}>
-      {({ items, hasMore }) => (
+      {({ items, hasMore, isFull }) => (
         <>
+          {isFull && (
+            <Notice tone="warning">
+              {t(
+                'The store is full, so the results of checks cannot be written. Clients still get the last ones.',
+                '存储已满，无法写入检查结果。客户端得到的仍是最后一次的结果。',
+              )}
+            </Notice>
+          )}
           {items.length === 0 && (
             <Card>
               <Empty icon={Network} title={t('No service is registered', '没有已注册的服务')}>
@@ -57,10 +80,16 @@ export function Services(): VNode {
 function ServiceCard({ name, instances }: Service): VNode {
   const [limit, setLimit] = useState(20);
   const passing = instances.filter(({ status }) => status === 'passing').length;
-  const tone = passing === instances.length ? 'good' : passing === 0 ? 'bad' : 'warning';
+  const tone =
+    passing === instances.length
+      ? 'good'
+      : instances.every(({ status }) => status === 'failing')
+        ? 'bad'
+        : 'warning';
   const words = {
     passing: t('Passing', '正常'),
     failing: t('Failing', '故障'),
+    unknown: t('Not known', '未知'),
     pending: t('Not checked yet', '尚未检查'),
   };
   return (

@@ -4,25 +4,25 @@ import { bytesOf, type Key } from '../lib/keys.ts';
 import { t } from '../lib/preferences.ts';
 import { session } from '../lib/session.ts';
 
-/** What is stored instead of what the user saw. Null stands for a missing key. */
-export interface Conflict {
+export interface Attempt {
+  readonly succeeded: boolean;
+  /** What is stored now. Null stands for a missing key. */
   readonly stored: KeyValue | null;
 }
 
-/** @returns null if the change was made */
-export async function tryChange(key: Key, seen: KeyValue | null, change: Op): Promise<Conflict | null> {
+export async function tryChange(key: Key, seen: KeyValue | null, change: Op): Promise<Attempt> {
   const { succeeded, responses } = await session()
     .client.kv.txn()
     .if(compare.modRevision(bytesOf(key), '=', seen?.modRevision ?? 0))
-    .do(change)
+    .do(change, op.get(bytesOf(key)))
     .else(op.get(bytesOf(key)))
     .commit();
-  const [read] = responses;
-  return succeeded ? null : { stored: (read?.kind === 'range' && read.kvs[0]) || null };
+  const read = responses.at(-1);
+  return { succeeded, stored: (read?.kind === 'range' && read.kvs[0]) || null };
 }
 
 export async function change(key: Key, seen: KeyValue | null, step: Op): Promise<void> {
-  if ((await tryChange(key, seen, step)) !== null)
+  if (!(await tryChange(key, seen, step)).succeeded)
     throw new Error(
       t(
         'The key has changed meanwhile, so nothing was done. Close this and look at it again.',

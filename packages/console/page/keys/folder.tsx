@@ -9,9 +9,9 @@ import { go, link, route, shownRevision } from '../lib/route.ts';
 import { mayWrite, mayWriteUnder, session } from '../lib/session.ts';
 import { ask } from '../ui/dialog.tsx';
 import { Await, Button, Card, Empty, Table } from '../ui/parts.tsx';
+import { askExport } from './export.tsx';
 import { type KeyList, listKeys } from './list.ts';
 import { Path } from './path.tsx';
-import { askExport } from './transfer.tsx';
 
 const SHOWN_KEYS = 50;
 

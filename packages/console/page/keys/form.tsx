@@ -3,27 +3,31 @@ import { type Signal, signal } from '@preact/signals';
 import { type KeyValue, op, toBytes } from '@quorate/client/web';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { bytesOf, type Key, shown, typedKey } from '../lib/keys.ts';
+import { bytesOf, type Key, keyOf, shown, typedKey } from '../lib/keys.ts';
+import { guardWork } from '../lib/leaving.ts';
 import { t } from '../lib/preferences.ts';
-import { go, link } from '../lib/route.ts';
+import { go, link, route } from '../lib/route.ts';
 import { refresh } from '../lib/session.ts';
 import { type Format, formatOf, hexLines, jsonObject, valueText } from '../lib/values.ts';
 import { Code } from '../ui/code.tsx';
 import { ask, tell } from '../ui/dialog.tsx';
-import { Diff } from '../ui/diff.tsx';
-import { type Answers, Button, Card, Failure, Field, Form, Notice } from '../ui/parts.tsx';
-import { type Conflict, leaseFor, tryChange } from './change.ts';
+import { Diff, type Version } from '../ui/diff.tsx';
+import { Button, Card, Failure, Field, Form, Notice } from '../ui/parts.tsx';
+import { leaseFor, tryChange } from './change.ts';
 
 interface Draft {
   readonly text: string;
   readonly format: Format;
   /** The version that the edit began with. */
   readonly base: KeyValue | null;
+  /** The name and the TTL of a new key, as typed. */
+  readonly key?: string;
+  readonly ttl?: string;
 }
 
 /** Unsaved edits by key. They outlast a visit to another key or page. */
 export const drafts: Signal<ReadonlyMap<Key, Draft>> = signal(new Map());
-addEventListener('beforeunload', (event) => drafts.value.size > 0 && event.preventDefault());
+guardWork(() => drafts.value.size > 0);
 
 /** No key is empty, so the draft of a new key can have this name. */
 const NEW = '';
@@ -42,17 +46,27 @@ export function startEditing(name: Key, base: KeyValue): void {
 }
 
 export function NewKey({ prefix }: { prefix: Key }): VNode {
+  const draft = { ...BLANK, key: shown(prefix), ttl: '', ...drafts.value.get(NEW) };
   return (
     <Card title={t('New key', '新建键')}>
-      <DraftForm name={NEW} onClose={(key) => go(link('keys', key ? { key } : { prefix }))}>
+      <DraftForm name={NEW} draft={draft} onClose={(key) => go(link('keys', key ? { key } : { prefix }))}>
         <div class="fields pad">
-          <Field label={t('Key', '键')} name="key" class="mono" defaultValue={shown(prefix)} required />
+          <Field
+            label={t('Key', '键')}
+            name="key"
+            class="mono"
+            value={draft.key}
+            onInput={(event) => setDraft(NEW, { ...draft, key: event.currentTarget.value })}
+            required
+          />
           <Field
             label={t('TTL in seconds', 'TTL（秒）')}
             name="ttl"
             type="number"
             min={1}
             placeholder={t('None', '无')}
+            value={draft.ttl}
+            onInput={(event) => setDraft(NEW, { ...draft, ttl: event.currentTarget.value })}
           />
         </div>
       </DraftForm>
@@ -62,10 +76,10 @@ export function NewKey({ prefix }: { prefix: Key }): VNode {
 
 /** @param stored what the store has now; undefined while that is not known */
 export function EditKey({ name, stored }: { name: Key; stored: KeyValue | null | undefined }): VNode {
-  const draft = drafts.value.get(name);
-  const hasChanged = stored !== undefined && stored?.modRevision !== draft?.base?.modRevision;
+  const draft = drafts.value.get(name) ?? BLANK;
+  const hasChanged = stored !== undefined && stored?.modRevision !== draft.base?.modRevision;
   return (
-    <DraftForm name={name}>
+    <DraftForm name={name} draft={draft}>
       {hasChanged && (
         <Notice tone="warning">
           {t(
@@ -80,38 +94,43 @@ export function EditKey({ name, stored }: { name: Key; stored: KeyValue | null |
 
 interface DraftFormProps {
   name: Key;
+  draft: Draft;
   /** Gets the key if it was saved. */
   onClose?: (key?: Key) => void;
   children: ComponentChildren;
 }
 
-function DraftForm({ name, onClose, children }: DraftFormProps): VNode {
-  const draft = drafts.value.get(name) ?? BLANK;
+function DraftForm({ name, draft, onClose, children }: DraftFormProps): VNode {
   const [error, setError] = useState<unknown>(null);
   const [isSaving, setSaving] = useState(false);
-  const close = (key?: Key): void => {
+  const cancel = (): void => {
     setDraft(name, null);
-    onClose?.(key);
+    onClose?.();
   };
 
-  async function submit(answers: Answers): Promise<void> {
-    const key = name === NEW ? typedKey(answers('key')) : name;
-    const value = bytesOfDraft(draft);
+  async function submit(): Promise<void> {
+    const [key, value, view] = [typedKey(draft.key ?? shown(name)), bytesOfDraft(draft), route.value];
     const save = async (seen: KeyValue | null): Promise<undefined> => {
-      const lease = name === NEW ? await leaseFor(answers('ttl')) : (seen?.lease ?? 0n);
-      const conflict = await tryChange(key, seen, op.put(bytesOf(key), value, { lease }));
-      if (conflict !== null) return void askOverwrite(conflict, value, () => save(conflict.stored));
-      close(key);
-      tell(t('Saved.', '已保存。'));
+      const lease = name === NEW ? await leaseFor(draft.ttl!) : (seen?.lease ?? 0n);
+      const { succeeded, stored } = await tryChange(key, seen, op.put(bytesOf(key), value, { lease }));
+      const yours = { value, lease: name === NEW ? lease : (stored?.lease ?? 0n) };
+      if (!succeeded) return void askOverwrite(key, stored, yours, () => save(stored));
       refresh();
+      const isDone = keepLaterEdits(name, draft, stored!);
+      tell(
+        isDone
+          ? t('Saved.', '已保存。')
+          : t('Saved, but not what you typed meanwhile.', '已保存，但不包括保存期间输入的内容。'),
+      );
+      if (route.value === view && !drafts.value.has(NEW)) onClose?.(key);
     };
     await save(draft.base);
   }
 
-  function onSubmit(answers: Answers): void {
+  function onSubmit(): void {
     setSaving(true);
     setError(null);
-    void submit(answers)
+    void submit()
       .catch(setError)
       .finally(() => setSaving(false));
   }
@@ -139,13 +158,28 @@ function DraftForm({ name, onClose, children }: DraftFormProps): VNode {
               )
             : warning}
         </output>
-        <Button onClick={() => close()}>{t('Cancel', '取消')}</Button>
+        <Button onClick={cancel} disabled={isSaving}>
+          {t('Cancel', '取消')}
+        </Button>
         <Button kind="primary" disabled={isSaving}>
           {t('Save', '保存')}
         </Button>
       </div>
     </Form>
   );
+}
+
+/**
+ * Ends a draft that has been saved. What was typed during the save stays, as an edit of the saved version.
+ * @returns whether nothing was typed
+ */
+function keepLaterEdits(name: Key, saved: Draft, stored: KeyValue): boolean {
+  const { text, format, key, ttl } = drafts.value.get(name) ?? saved;
+  // With another name or TTL it is still the draft of a new key.
+  if (key !== saved.key || ttl !== saved.ttl) return false;
+  setDraft(name, null);
+  if (text !== saved.text) setDraft(keyOf(stored.key), { text, format, base: stored });
+  return text === saved.text;
 }
 
 function bytesOfDraft({ text, format }: Draft): Uint8Array {
@@ -157,7 +191,12 @@ function bytesOfDraft({ text, format }: Draft): Uint8Array {
   }
 }
 
-function askOverwrite({ stored }: Conflict, yours: Uint8Array, run: () => Promise<undefined>): void {
+function askOverwrite(
+  key: Key,
+  stored: KeyValue | null,
+  yours: Version,
+  run: () => Promise<undefined>,
+): void {
   const words =
     stored === null
       ? t(
@@ -172,8 +211,9 @@ function askOverwrite({ stored }: Conflict, yours: Uint8Array, run: () => Promis
     title: t('The key is not as you saw it', '该键已发生变化'),
     body: (
       <>
+        <p class="mono">{shown(key)}</p>
         <p>{words}</p>
-        <Diff before={stored?.value ?? null} after={yours} />
+        <Diff before={stored} after={yours} />
       </>
     ),
     action: t('Replace it with mine', '用我的版本覆盖'),

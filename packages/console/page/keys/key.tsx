@@ -1,7 +1,6 @@
 /** One key. It follows the changes that others make. */
 import { leaseName } from '@quorate/client/tools';
-import { type KeyValue, type Origin, op } from '@quorate/client/web';
-import { services } from '@quorate/proto';
+import { type KeyValue, op } from '@quorate/client/web';
 import { ArrowLeft, File, History, Pencil, Timer, Trash2 } from 'lucide-preact';
 import type { VNode } from 'preact';
 import { count, dateTime } from '../lib/format.ts';
@@ -10,7 +9,7 @@ import { type Loading, useLoad } from '../lib/load.ts';
 import { t } from '../lib/preferences.ts';
 import { link, route, shownRevision } from '../lib/route.ts';
 import { mayWrite } from '../lib/session.ts';
-import { Author } from '../ui/author.tsx';
+import { Author, useOrigin } from '../ui/author.tsx';
 import { LeaseCountdown } from '../ui/countdown.tsx';
 import { ask } from '../ui/dialog.tsx';
 import { Await, Button, Card, Empty, Facts, Field } from '../ui/parts.tsx';
@@ -102,15 +101,7 @@ export function KeyPane({ name }: { name: Key }): VNode {
 
 function KeyFacts({ kv }: { kv: KeyValue }): VNode {
   const { key, modRevision: revision, version, createRevision, lease } = kv;
-  // The client's own method would replay the key's whole history on etcd, which knows no authors anyway.
-  const { value: origin } = useLoad<Origin | null>([revision], async ({ client, signal }) => {
-    const request = { key, revision, limit: 1, keysOnly: true };
-    const page = await client
-      .call(services['quoratepb.Quorate'].History, request, 'read', { signal })
-      .catch(() => null);
-    const found = page?.versions[0]?.origin;
-    return found ? { ...found, time: new Date(Number(found.timeMs)) } : null;
-  });
+  const origin = useOrigin(key, revision);
   return (
     <Facts
       facts={[

@@ -1,21 +1,22 @@
 /** Keys: the tree or the results of a search on one side, and the chosen key or folder on the other. */
-import { Plus, Upload } from 'lucide-preact';
+import { toText } from '@quorate/client/web';
+import { Plus, Search, Upload } from 'lucide-preact';
 import type { VNode } from 'preact';
-import { foldersOf } from '../lib/keys.ts';
+import { bytesOf, foldersOf, typedKey } from '../lib/keys.ts';
 import { t } from '../lib/preferences.ts';
 import { link, route, shownRevision } from '../lib/route.ts';
 import { mayWriteUnder } from '../lib/session.ts';
-import { Button, Notice, PageHead } from '../ui/parts.tsx';
+import { Button, Card, Empty, Notice, PageHead } from '../ui/parts.tsx';
 import { FolderPane } from './folder.tsx';
 import { NewKey } from './form.tsx';
+import { chooseImport } from './import.tsx';
 import { KeyPane } from './key.tsx';
 import { Results, SearchBox } from './search.tsx';
-import { chooseImport } from './transfer.tsx';
 import { Tree } from './tree.tsx';
 
 export function KeysPage(): VNode {
   const { tab, parameters } = route.value;
-  const { key, prefix = '', q } = parameters;
+  const { key, prefix = '', q, by } = parameters;
   const revision = shownRevision();
   const isNew = tab === 'new' && revision === 0 && mayWriteUnder('');
   return (
@@ -61,8 +62,13 @@ export function KeysPage(): VNode {
           <NewKey prefix={prefix} />
         ) : key ? (
           <KeyPane key={key} name={key} />
+        ) : q && by === 'text' ? (
+          <Card>
+            <Empty icon={Search} title={t('Choose a key from the results', '请从结果中选择一个键')} />
+          </Card>
         ) : (
-          <FolderPane prefix={prefix} />
+          // Beside a search, Export and Delete act on what it has found.
+          <FolderPane prefix={q ? typedKey(toText(bytesOf(q))) : prefix} />
         )}
       </div>
     </>

@@ -25,18 +25,26 @@ export function textOf(bytes: Uint8Array): string | null {
 
 const escaped = (bytes: Uint8Array): string => bytes.toHex().replace(/../g, '\\x$&');
 
+/** A space can be seen only between two other characters of one folder's name. */
+const UNSEEN_SPACE = /(?<![^\s/]) | (?![^\s/])/g;
+
 /** A key for people: what is invisible or not UTF-8 stands as `\xNN`. `typedKey` reverses it. */
 export function shown(key: Key | Uint8Array): string {
   const bytes = typeof key === 'string' ? bytesOf(key) : key;
   const text = textOf(bytes);
-  if (text === null)
-    return keyOf(bytes).replace(/[^ -~]|\\(?=x[\da-f]{2})/g, (char) => escaped(bytesOf(char)));
-  return text.replace(/[\p{C}\p{Zl}\p{Zp}]|\\(?=x[\da-f]{2})/gu, (char) => escaped(toBytes(char)));
+  const visible =
+    text === null
+      ? keyOf(bytes).replace(/[^ -~]|\\(?=x[\da-f]{2})/g, (char) => escaped(bytesOf(char)))
+      : text.replace(/(?! )[\p{C}\p{Z}]|\\(?=x[\da-f]{2})/gu, (char) => escaped(toBytes(char)));
+  return visible.replace(UNSEEN_SPACE, '\\x20');
 }
 
 export function typedKey(text: string): Key {
   return keyOf(toBytes(text)).replace(/\\x([\da-f]{2})/g, (_, hex) => keyOf(Uint8Array.fromHex(hex)));
 }
+
+/** A prefix may be typed as `spanText` shows it, with `*` at its end. A real `*` there is typed as `\x2a`. */
+export const typedPrefix = (text: string): Key => typedKey(text.replace(/\*$/, ''));
 
 /** The folders that hold a key, outermost first. A folder counts as holding itself. */
 export function foldersOf(key: Key): Key[] {
@@ -94,7 +102,7 @@ export function covers(spans: readonly Span[], inner: Span): boolean {
 /** `*`, `/app/*`, one key, or `[a, b)`. */
 export function spanText({ start, end }: Span): string {
   if (start === '\0' && end === NO_END) return '*';
-  if (end === keySpan(start).end) return shown(start);
+  if (end === keySpan(start).end) return shown(start).replace(/\*$/, '\\x2a');
   if (end === prefixSpan(start).end) return `${shown(start)}*`;
   return `[${shown(start)}, ${end === NO_END ? '…' : shown(end)})`;
 }

@@ -32,7 +32,7 @@ const REST_FACTOR = 5;
 export function useLoad<T>(
   subject: readonly (string | number | boolean | undefined)[],
   load: (loading: Loading<T>) => Promise<T>,
-  { everyMs = 0, extent = 0 }: { everyMs?: number; extent?: number } = {},
+  { everyMs = 0, extent = 0 }: { everyMs?: number; extent?: number | string } = {},
 ): Loaded<T> {
   const name = JSON.stringify(subject);
   const [state, setState] = useState<Loaded<T> & { name: string }>({ name, value: undefined, error: null });

@@ -1,54 +1,52 @@
 /**
- * The connection to the cluster, the login, and the user's rights. A heartbeat keeps all three up to date.
+ * The connection to the cluster, the user, and the user's rights. A heartbeat keeps all three up to date.
+ * When the user changes, the page is loaded again, so that nothing of one user is left for the next.
  */
 import { batch, type Signal, signal } from '@preact/signals';
-import { type Client, type Credentials, connect, type Member } from '@quorate/client/web';
-import type { Site } from '../../src/site.ts';
-import { hasCode, needsLogin, nullIfDenied } from './errors.ts';
+import { type Client, connect } from '@quorate/client/web';
+import type { MemberState, Site } from '../../src/site.ts';
+import { limitReached, needsLogin, nullIfDenied } from './errors.ts';
 import { covers, type Key, prefixSpan, type Span, within } from './keys.ts';
+import { restart } from './leaving.ts';
+import { authenticate, endLogin, loggedInUser, tokensFor } from './login.ts';
 import { t } from './preferences.ts';
-import { ALL_RIGHTS, type Rights, readRoles, rightsOf } from './rights.ts';
+import { ALL_RIGHTS, NO_RIGHTS, type Rights, readRights } from './rights.ts';
 
 export interface Session {
-  readonly site: Site;
   readonly client: Client;
   readonly rights: Rights;
+  /** False if no member has yet served the page. Only the state of the members can be shown then. */
+  readonly areRightsKnown: boolean;
   readonly isAuthEnabled: boolean;
   /** It grows with each change of users or roles. */
   readonly authRevision: number;
   /** Empty if authentication is off, or if a proxy has only a token. */
   readonly user: string;
-  readonly isLoggedIn: boolean;
 }
 
 /**
+ * Beside the states of the member that the page calls:
  * - `starting`: no answer has come yet.
  * - `login`: the cluster asks for a name and a password.
- * - `no-leader`: a member answers, but without a leader it serves almost nothing.
  */
-export type Health = 'starting' | 'ok' | 'login' | 'no-leader' | 'offline';
+export type Health = MemberState | 'starting' | 'login' | 'offline';
 
 export const health: Signal<Health> = signal('starting');
-/** Null until the user's rights are known. Pages are shown only after that, and use `session()`. */
+/** What the member that served the page has last told. Null until it has answered. */
+export const site: Signal<Site | null> = signal(null);
+/** Pages are shown only once this is set, and use `session()`. */
 export const current: Signal<Session | null> = signal(null);
 /** Counts the occasions to read everything again: a change from this page, or the end of an outage. */
 export const refreshes: Signal<number> = signal(0);
 
 const BEAT_MS = 2000;
 const CHECK = { timeoutMs: 2 * BEAT_MS };
-const LIST_MEMBERS_MS = 30_000;
 /** The gateway lies beside the page, also where a proxy serves both under a path. */
-const HOME = new URL('..', location.href).href.replace(/\/$/, '');
+export const HOME: string = new URL('..', location.href).href.replace(/\/$/, '');
 
-let site: Site | undefined;
-/** The password stays in memory. Only a token outlasts a reload, and only in this tab. */
-let login: { readonly user: string; readonly auth: Credentials } | null = JSON.parse(
-  sessionStorage.getItem('login') ?? 'null',
-);
 let clients = new Map<string, Client>();
 /** Where calls go. It moves to another member when this one fails. A proxy does that by itself. */
 let endpoint = HOME;
-let listed = { members: [] as readonly Member[], timeMs: Number.NEGATIVE_INFINITY };
 
 export const session = (): Session => current.value!;
 
@@ -56,74 +54,48 @@ export function refresh(): void {
   refreshes.value++;
 }
 
+const isWritable = (): boolean => !site.value!.isReadOnly;
+
 export function mayWrite(span: Span): boolean {
   // Every change is conditional on what was read.
-  const { site, rights } = session();
-  return !site.isReadOnly && covers(rights.writable, span) && covers(rights.readable, span);
+  const { writable, readable } = session().rights;
+  return isWritable() && covers(writable, span) && covers(readable, span);
 }
 
 export function mayWriteUnder(prefix: Key): boolean {
-  return !session().site.isReadOnly && within(session().rights.writable, prefixSpan(prefix)).length > 0;
+  return isWritable() && within(session().rights.writable, prefixSpan(prefix)).length > 0;
 }
 
-export const mayAdminister = (): boolean => !session().site.isReadOnly && session().rights.isRoot;
+export const mayAdminister = (): boolean => isWritable() && session().rights.isRoot;
 
 /** The parts of a prefix that the user may read. */
 export function readableUnder(prefix: Key): Span[] {
   return within(session().rights.readable, prefixSpan(prefix));
 }
 
-export interface Reached {
-  readonly url: string;
-  /** For calls that concern this one member. */
-  readonly client: Client;
-  readonly build: string | undefined;
-}
-
-/**
- * Finds one member. What it advertises, such as `localhost:2379`, may be another cluster as seen from this
- * browser. So whatever answers there has to name the member before it gets a call or a password.
- * @throws Error if the member is down, or has no address that this browser can use
- */
-export async function reach({ id, clientUrls }: Member): Promise<Reached> {
-  const memberId = id.toString(16);
-  const at = (url: string, build?: string): Reached => ({ url, client: clientFor(url), build });
-  if (site!.servedBy === 'proxy') return at(`${HOME}/members/${memberId}`);
-  if (site!.memberId === memberId) return at(HOME, site!.build);
-  for (const url of clientUrls.filter((each) => /^https?:/.test(each))) {
-    const found = await readSite(url).catch(() => null);
-    if (found?.memberId === memberId) return at(url, found.build);
-  }
-  throw new Error(t('This browser cannot reach the member.', '本浏览器无法访问该成员。'));
-}
-
-async function readSite(url: string): Promise<Site> {
-  return (await fetch(`${url}/console/site.json`, { signal: AbortSignal.timeout(CHECK.timeoutMs) })).json();
-}
-
-function clientFor(url: string): Client {
-  const client = clients.get(url) ?? connect({ endpoints: url, ...(login && { auth: login.auth }) });
+export function clientFor(url: string): Client {
+  const client: Client =
+    clients.get(url) ?? connect({ endpoints: url, auth: { token: tokensFor(() => client) } });
   clients.set(url, client);
   return client;
 }
 
-const clusterClient = (): Client => clientFor(endpoint);
-
 /** @throws ClientError AUTH_FAILED */
 export async function logIn(user: string, password: string): Promise<void> {
-  const token = await clusterClient().auth.authenticate(user, password);
-  sessionStorage.setItem('login', JSON.stringify({ user, auth: { token } }));
-  login = { user, auth: { username: user, password } };
+  await authenticate(clientFor(endpoint), user, password);
+  // New clients start the watches again that the end of the last login has ended.
   const old = clients;
   clients = new Map();
   await beat();
   for (const client of old.values()) client.close();
 }
 
-/** The reload drops whatever the user has seen. */
-export function logOut(): void {
-  sessionStorage.removeItem('login');
-  location.reload();
+export async function logOut(): Promise<void> {
+  const warning = t(
+    'This tab has forgotten the login, but the cluster could not end its token. That is valid until it expires.',
+    '此标签页已清除登录信息，但集群未能注销其令牌，该令牌在过期前仍然有效。',
+  );
+  restart((await endLogin(clientFor(endpoint))) ? '' : warning);
 }
 
 export async function keepSession(): Promise<never> {
@@ -143,72 +115,84 @@ export async function pause(ms: number): Promise<void> {
 async function beat(): Promise<void> {
   const began = clients;
   let found = await check().catch(healthAfter);
-  if ((found === 'offline' || found === 'no-leader') && (await failOver(found)))
-    found = await check().catch(healthAfter);
+  if (found !== 'ok' && found !== 'login') {
+    const better = await findMember((other) => other.state === 'ok' || found === 'offline');
+    endpoint = better ?? endpoint;
+    if (better !== null) found = await check().catch(healthAfter);
+  }
   // A login has replaced the clients meanwhile, and has its own beat.
   if (began !== clients) return;
   batch(() => {
-    if (found === 'ok' && (health.value === 'offline' || health.value === 'no-leader')) refresh();
+    if (found === 'ok' && health.value !== 'ok' && health.value !== 'starting') refresh();
     health.value = found;
   });
 }
 
-const healthAfter = (error: unknown): Health => (needsLogin(error) ? 'login' : 'offline');
-
-async function probe(client: Client): Promise<Health> {
-  // etcd may give its status only to root.
-  return (await client.maintenance.status(CHECK).catch(nullIfDenied))?.leader === 0n ? 'no-leader' : 'ok';
+function healthAfter(error: unknown): Health {
+  // A cluster that refuses a call for the user's limit is working.
+  return needsLogin(error) ? 'login' : limitReached(error) ? 'ok' : 'offline';
 }
 
-/** @returns whether it has moved to a member that is doing better */
-async function failOver(present: Health): Promise<boolean> {
-  for (const member of listed.members) {
-    const other = await reach(member).catch(() => null);
-    if (other === null || other.url === endpoint) continue;
-    const found = await probe(other.client).catch(healthAfter);
-    if (found === 'offline' || found === present) continue;
-    endpoint = other.url;
-    return true;
-  }
-  return false;
+/**
+ * The address of another member that this browser can call. What a member advertises, such as
+ * `localhost:2379`, may be another cluster as seen from here. So whatever answers there has to name the
+ * member before it gets a call or a password.
+ */
+export async function findMember(suits: (other: Site) => boolean): Promise<string | null> {
+  const ask = async (url: string, id?: string): Promise<string> => {
+    const found = url === endpoint ? null : await readSite(url);
+    if (found === null || (id !== undefined && found.memberId !== id) || !suits(found)) throw new Error(url);
+    return url;
+  };
+  const others = (site.value?.members ?? []).flatMap(({ id, origins }) => origins.map((url) => ask(url, id)));
+  return Promise.any([ask(HOME), ...others]).catch(() => null);
+}
+
+async function readSite(url: string): Promise<Site> {
+  return (await fetch(`${url}/console/site.json`, { signal: AbortSignal.timeout(CHECK.timeoutMs) })).json();
+}
+
+async function stateOf(client: Client): Promise<MemberState> {
+  // etcd may give its status only to root.
+  const status = await client.maintenance.status(CHECK).catch(nullIfDenied);
+  return status?.leader === 0n ? 'no-leader' : status?.isLearner ? 'learner' : 'ok';
 }
 
 async function check(): Promise<Health> {
-  site ??= await readSite(HOME);
-  const client = clusterClient();
-  const found = await probe(client);
-  if (site.servedBy === 'member' && performance.now() - listed.timeMs > LIST_MEMBERS_MS) {
-    const { members } = await client.cluster.memberList({ serializable: true, ...CHECK });
-    listed = { members, timeMs: performance.now() };
-  }
-  // Without a leader, rights can neither change nor be read.
-  if (found === 'no-leader' && current.value !== null) {
-    if (current.value.client !== client) current.value = { ...current.value, client };
-    return found;
+  const [url, client] = [endpoint, clientFor(endpoint)];
+  const found = await readSite(url);
+  if (url === HOME && JSON.stringify(found) !== JSON.stringify(site.value)) site.value = found;
+  const state = found.state ?? (await stateOf(client));
+  const known = current.value;
+  // Rights can neither change nor be read there.
+  if (state !== 'ok') {
+    const unknown = {
+      rights: NO_RIGHTS,
+      areRightsKnown: false,
+      isAuthEnabled: true,
+      authRevision: 0,
+      user: '',
+    };
+    if (known?.client !== client) current.value = { ...(known ?? unknown), client };
+    return state;
   }
   const auth = await client.auth.status(CHECK).catch(nullIfDenied);
-  const isAuthEnabled = auth?.enabled ?? true;
-  const authRevision = auth?.authRevision ?? 0;
-  const known = current.value;
+  const [isAuthEnabled, authRevision] = [auth?.enabled ?? true, auth?.authRevision ?? 0];
+  const user = isAuthEnabled ? (loggedInUser() ?? found.user ?? '') : '';
+  if (isAuthEnabled && user === '' && found.servedBy === 'member') return 'login';
+  if (known?.areRightsKnown && isAuthEnabled && user !== known.user) {
+    restart();
+    // Until the page is gone, the last user's work stays hidden.
+    return new Promise(() => {});
+  }
   if (
     known?.client !== client ||
     known.isAuthEnabled !== isAuthEnabled ||
     known.authRevision !== authRevision
   ) {
-    const user = isAuthEnabled ? (login?.user ?? site.user ?? '') : '';
     const rights = user === '' ? ALL_RIGHTS : await readRights(client, user);
-    if (client !== clusterClient()) return health.value;
-    current.value = { site, client, rights, isAuthEnabled, authRevision, user, isLoggedIn: login !== null };
+    if (client !== clientFor(endpoint)) return health.value;
+    current.value = { client, rights, areRightsKnown: true, isAuthEnabled, authRevision, user };
   }
-  return found;
-}
-
-async function readRights(client: Client, user: string): Promise<Rights> {
-  try {
-    return rightsOf(await readRoles(client, user));
-  } catch (error) {
-    // A certificate may name a user that does not exist.
-    if (hasCode(error, 'USER_NOT_FOUND', 'PERMISSION_DENIED')) return rightsOf([]);
-    throw error;
-  }
+  return 'ok';
 }

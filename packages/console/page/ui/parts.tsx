@@ -128,7 +128,7 @@ export function Empty({ icon: Icon, title, children }: Parent & { icon: LucideIc
 export interface Column<Row> {
   title: string;
   cell: (row: Row) => ComponentChildren;
-  /** `wide` takes the room that is left, and cuts what does not fit. `actions` hides its title. */
+  /** `wide` takes the room that is left, and wraps what does not fit. `actions` hides its title. */
   kind?: 'number' | 'wide' | 'actions';
 }
 
@@ -225,6 +225,7 @@ export function Field({
   );
 }
 
+/** Nothing is chosen until the user chooses, so that nothing is granted by default. */
 export function Select({
   label,
   name,
@@ -238,6 +239,7 @@ export function Select({
     <label class="field">
       <span>{label}</span>
       <select name={name} required>
+        <option value="">{t('Choose…', '请选择…')}</option>
         {options.map(([value, title]) => (
           <option key={value} value={value}>
             {title}

@@ -20,6 +20,7 @@ import {
 } from '@quorate/proto';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Clients } from './clients.ts';
+import { onlyReads } from './read-only.ts';
 
 type Method = MethodDescriptor<object, object>;
 
@@ -30,9 +31,11 @@ const HIGH_WATER_BYTES = 2 ** 20;
 
 export class Gateway {
   readonly #clients: Clients;
+  readonly #isReadOnly: boolean;
   readonly #sockets = new WebSocketServer({ noServer: true, handleProtocols: () => 'Bearer' });
 
-  constructor(clients: Clients) {
+  constructor(clients: Clients, isReadOnly: boolean) {
+    this.#isReadOnly = isReadOnly;
     this.#clients = clients;
   }
 
@@ -52,6 +55,7 @@ export class Gateway {
     // The page sets the time limits, and decides which calls it repeats.
     const options = { signal: aborter.signal, timeoutMs: Number.POSITIVE_INFINITY, requireLeader };
     const message = messageFromJson(method.request.typeName, await json(request));
+    this.#admit(method, message);
     const client = await this.#clients.get(member, request.headers.authorization);
     if (!method.responseStream) {
       const answer = await client.call(method as UnaryMethod<object, object>, message, 'write', options);
@@ -79,6 +83,11 @@ export class Gateway {
     for (const socket of this.#sockets.clients) socket.terminate();
   }
 
+  #admit({ path }: Method, request: object | null): void {
+    if (this.#isReadOnly && !onlyReads(path, request))
+      throw new ClientError('STATUS', 'the console is read-only', { status: 'PERMISSION_DENIED' });
+  }
+
   async #relay(
     socket: WebSocket,
     method: Method,
@@ -86,6 +95,7 @@ export class Gateway {
     token: string | undefined,
     requireLeader: boolean,
   ): Promise<void> {
+    this.#admit(method, null);
     socket.pause();
     const client = await this.#clients.get(member, token);
     // A watch reports an outdated token in a message, which only the page would read. This call renews it.

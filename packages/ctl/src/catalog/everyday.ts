@@ -16,7 +16,10 @@ const commands: readonly Command[] = [
     usage: '[options]',
     summary: 'Serves the web console for the cluster on this machine',
     description: 'Prints an address on 127.0.0.1 that has a secret in it, and runs until it is interrupted.',
-    flags: { port: { type: 'int', default: '0', help: 'the port to listen on (default: a free one)' } },
+    flags: {
+      port: { type: 'int', default: '0', help: 'the port to listen on (default: a free one)' },
+      'read-only': { type: 'bool', default: 'false', help: 'offer no change, and refuse all' },
+    },
     load: async () => (await import('../commands/console.ts')).serveConsole,
   },
   {

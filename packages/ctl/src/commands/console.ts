@@ -13,13 +13,15 @@ export const serveConsole: Run = async (context, { args, flags }) => {
   if (port < 0 || port > 65_535) throw badArgs('--port must be between 0 and 65535');
   const { startProxy } = await loadProxy();
   // A wrong address, certificate or password is easier to mend here than from a page.
-  await (await context.client()).auth.status().catch((error) => {
+  // Unlike most calls, this one needs no leader, whose loss the page has to show.
+  await (await context.client()).maintenance.status().catch((error) => {
     if (!error.fromServer) throw error;
   });
   const connect = await context.connectOptions(await context.endpoints());
   const proxy = await startProxy({
     connect,
     port,
+    isReadOnly: flags.bool('read-only'),
     user: userOf(connect),
     readMetrics: (url) => readMetrics(url, connect.tls),
   });

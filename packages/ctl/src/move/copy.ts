@@ -37,7 +37,8 @@ export class Copy {
   constructor(context: Context, options: ConnectOptions) {
     this.#context = context;
     this.#options = options;
-    this.#client = this.#connect(options.auth && 'token' in options.auth ? options.auth.token : null);
+    const token = options.auth && 'token' in options.auth ? options.auth.token : null;
+    this.#client = this.#connect(typeof token === 'string' ? token : null);
   }
 
   /** A linearizable read. */

@@ -1,6 +1,5 @@
 /** Shows keys and values to people. Nothing in them can reach a terminal as a control sequence. */
-import { diff } from 'node:util';
-import { changedLines, type Edit } from '@quorate/client/tools';
+import { changedLines } from '@quorate/client/tools';
 import { quote } from '../text/go-values.ts';
 import { decodeRaw } from '../text/raw-text.ts';
 import type { Paint } from './terminal.ts';
@@ -27,18 +26,16 @@ const escapeLine = (line: string): string => line.replace(UNPRINTABLE, (part) =>
 /** The changed lines with a few around them, as in a unified diff. Null stands for a missing key. */
 export function displayChange(before: Uint8Array | null, after: Uint8Array | null, paint: Paint): string {
   const [from, to] = [before === null ? [] : linesOf(before), after === null ? [] : linesOf(after)];
-  return changedLines(from, to, compareLines)
+  return changedLines(from, to)
     .map((edit) => {
       if (edit === null) return `${paint('dim', '  ...')}\n`;
       const [sign, line] = edit;
-      const text = `${sign} ${escapeLine(line)}`;
-      return `${sign === ' ' ? text : paint(sign === '-' ? 'red' : 'green', text)}\n`;
+      if (sign === ' ') return `  ${escapeLine(line)}\n`;
+      // White space at the end may be all that has changed.
+      const text = escapeLine(line).replace(/[ \t]$/, (last) => (last === ' ' ? '\\x20' : '\\t'));
+      return `${paint(sign === '-' ? 'red' : 'green', `${sign} ${text}`)}\n`;
     })
     .join('');
-}
-
-function compareLines(removed: string[], added: string[]): Edit[] {
-  return diff(removed, added).map(([side, line]) => [side === 0 ? ' ' : side > 0 ? '-' : '+', line]);
 }
 
 /** `1 key`, `1,200 keys`. */

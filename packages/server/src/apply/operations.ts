@@ -6,7 +6,7 @@
  * To add a kind, write its `Definition` beside its feature, and add a row here. The type `Operation` is made
  * from the rows, so nothing can be proposed that has none.
  */
-import { AUTH, LOGIN } from '../auth/operations.ts';
+import { AUTH, LOGIN, LOGOUT } from '../auth/operations.ts';
 import { LEASE_CHECKPOINT, LEASE_EXPIRE, LEASE_GRANT, LEASE_REVOKE } from '../lease/operations.ts';
 import { QUOTA_COUNT, QUOTA_DELETE, QUOTA_SET, USER_LIMITS } from '../limits/operations.ts';
 import {
@@ -41,6 +41,7 @@ const TABLE = [
   LEASE_CHECKPOINT,
   AUTH,
   LOGIN,
+  LOGOUT,
   QUOTA_SET,
   QUOTA_DELETE,
   QUOTA_COUNT,

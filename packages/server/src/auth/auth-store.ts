@@ -51,6 +51,8 @@ export interface AuthObserver {
 export interface LoginObserver {
   /** The entry at `index` issued a simple token. */
   onLogin(index: number, caller: Caller, secretDigest: Uint8Array): void;
+  /** The token that the entry at `loginIndex` issued has ended. */
+  onLogout(loginIndex: number): void;
 }
 
 const SETTINGS = 'auth';
@@ -132,6 +134,10 @@ export class AuthStore {
 
   announceLogin(index: number, caller: Caller, secretDigest: Uint8Array): void {
     for (const observer of this.loginObservers) observer.onLogin(index, caller, secretDigest);
+  }
+
+  announceLogout(loginIndex: number): void {
+    for (const observer of this.loginObservers) observer.onLogout(loginIndex);
   }
 
   grantsOf(name: string): Grants {

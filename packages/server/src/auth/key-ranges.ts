@@ -37,6 +37,13 @@ export class KeyRanges {
     return interval !== null && (rangeEnd.length === 0 || reaches(interval.end, endOf(rangeEnd)));
   }
 
+  /** Whether any key of a range that has an end is in the set. */
+  overlaps(range: WireRange): boolean {
+    const [next, end] = [this.#intervals[this.#countUpTo(range.key)], endOf(range.rangeEnd)];
+    if (next !== undefined && (end === null || compareKeys(next.start, end) < 0)) return true;
+    return this.intervalOf(range.key) !== null || (this.#shared?.overlaps(range) ?? false);
+  }
+
   /** Whether every key of `other` is in this set. */
   includes(other: KeyRanges): boolean {
     return this.#missing(other) === null;
@@ -85,6 +92,10 @@ export class KeyRanges {
 
   /** The last of `#intervals` that starts at `key` or before. */
   #floor(key: Uint8Array): Interval | null {
+    return this.#intervals[this.#countUpTo(key) - 1] ?? null;
+  }
+
+  #countUpTo(key: Uint8Array): number {
     let low = 0;
     let high = this.#intervals.length;
     while (low < high) {
@@ -92,7 +103,7 @@ export class KeyRanges {
       if (compareKeys(this.#intervals[middle]!.start, key) <= 0) low = middle + 1;
       else high = middle;
     }
-    return low === 0 ? null : this.#intervals[low - 1]!;
+    return low;
   }
 }
 

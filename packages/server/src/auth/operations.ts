@@ -1,4 +1,4 @@
-/** The log entries that change users and roles, and that issue tokens. */
+/** The log entries that change users and roles, and that issue and end tokens. */
 import type { WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import { ANY_USER, ROOT_ONLY } from '../operation/access.ts';
@@ -24,6 +24,13 @@ export interface LoginOutcome {
   readonly kind: 'login';
   /** Of the log entry. */
   readonly index: number;
+}
+
+/** Ends a simple token. */
+export interface LogoutOperation {
+  readonly kind: 'logout';
+  /** Of the log entry that issued it. */
+  readonly loginIndex: number;
 }
 
 interface State {
@@ -71,4 +78,19 @@ export const LOGIN: Definition<LoginOperation, State, LoginOutcome> = {
   },
   afterCommit: ({ secretDigest }, { auth }, { index, caller }) =>
     auth.announceLogin(index, caller!, secretDigest),
+};
+
+export const LOGOUT: Definition<LogoutOperation, State> = {
+  kind: 'logout',
+  code: 40,
+  level: 2,
+  whenCorrupt: 'applied',
+  whenFollowing: 'refused',
+  write: (out, { loginIndex }) => out.number(loginIndex),
+  read: (input) => ({ kind: 'logout', loginIndex: input.number() }),
+  access: () => ANY_USER,
+  cost: () => 'overwrites',
+  // A member that gets a snapshot in place of this entry drops all its tokens, because the revision differs.
+  apply: (_, { auth }, { transaction }) => auth.raiseRevision(transaction),
+  afterCommit: ({ loginIndex }, { auth }) => auth.announceLogout(loginIndex),
 };

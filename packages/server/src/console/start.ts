@@ -2,6 +2,7 @@
  * The web console. It is only files: the page calls the JSON gateway as its user. They are loaded when a
  * browser first asks for one.
  */
+import type { Site } from '@quorate/console';
 import type { HandlerTable } from '@quorate/grpc-server';
 import type { FastifyPluginAsync } from 'fastify';
 import { parseOrigin } from '../config/browser-access.ts';
@@ -10,43 +11,43 @@ import type { Env } from '../env.ts';
 import type { Feature } from '../http/feature.ts';
 import { ignoreBodies, sendText } from '../http/routes/replies.ts';
 import type { ServedMember } from '../member/views.ts';
-import { readOnlyForPages } from './read-only.ts';
+import { formatId } from '../membership/ids.ts';
+import type { MemberInfo } from '../membership/members.ts';
+import { readOnlyForPages, withReadOnlyV2 } from './read-only.ts';
 
 const PATH = '/console';
 
 export interface ConsoleFeature extends Feature {
-  /** Whether another member serves its console there. That page asks every member for its status. */
+  /** Whether another member serves its console there. That page comes here when its own member fails. */
   isMemberOrigin(origin: string): boolean;
   /** The handlers as the gateway may call them. */
   restrict(handlers: HandlerTable): HandlerTable;
 }
 
 /** Null with `--console off`, or without the gateway. */
-export function startConsole(
-  member: ServedMember,
-  config: ServerConfig,
-  build: string | undefined,
-): ConsoleFeature | null {
+export function startConsole(member: ServedMember, config: ServerConfig): ConsoleFeature | null {
   if (config.console === 'off' || !config.enableGateway) return null;
   const isReadOnly = config.console === 'read-only';
-  const otherOrigins = (): string[] =>
-    member
-      .members()
-      .flatMap(({ id, clientUrls }) => (id === member.memberId ? [] : clientUrls))
-      .flatMap((url) => parseOrigin(url) ?? []);
+  const originsOf = ({ clientUrls }: MemberInfo): string[] =>
+    clientUrls.flatMap((url) => (url.startsWith('http') && parseOrigin(url)) || []);
+  const site = (): Site => ({
+    servedBy: 'member',
+    isReadOnly,
+    memberId: formatId(member.memberId),
+    state: stateOf(member),
+    members: member.members().map((info) => ({
+      id: formatId(info.id),
+      origins: originsOf(info),
+      isConnected: info.id === member.memberId || member.network.connectedSince(info.id) !== null,
+    })),
+  });
 
   const plugin: FastifyPluginAsync = async (app) => {
     ignoreBodies(app);
     for (const url of [PATH, `${PATH}/*`]) {
       app.get(url, { exposeHeadRoute: true }, async (request, reply) => {
         const { servePage } = await import('@quorate/console');
-        const site = {
-          servedBy: 'member',
-          isReadOnly,
-          memberId: member.memberId.toString(16),
-          ...(build && { build }),
-        } as const;
-        servePage(request.raw, reply.hijack().raw, request.url.slice(PATH.length), site, otherOrigins());
+        servePage(request.raw, reply.hijack().raw, request.url.slice(PATH.length), site());
       });
     }
     app.all('/', async ({ headers }, reply) =>
@@ -57,11 +58,18 @@ export function startConsole(
     );
   };
   return {
-    routes: { plugin },
-    isMemberOrigin: (origin) => otherOrigins().includes(origin),
+    routes: { plugin: isReadOnly ? withReadOnlyV2(plugin, config.corsOrigins) : plugin },
+    isMemberOrigin: (origin) =>
+      member.members().some((info) => info.id !== member.memberId && originsOf(info).includes(origin)),
     restrict: (handlers) =>
       isReadOnly ? readOnlyForPages(handlers, config.corsOrigins, member.limits.maxTxnOps) : handlers,
   };
+}
+
+function stateOf({ leader, isLearner, isCutOff, move }: ServedMember): NonNullable<Site['state']> {
+  if (leader === 0n) return 'no-leader';
+  if (isLearner) return 'learner';
+  return isCutOff || move.isFollowing ? 'catching-up' : 'ok';
 }
 
 /** Logs where a browser on this machine finds the console, unless HTTP is served only on Unix sockets. */

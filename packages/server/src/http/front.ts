@@ -32,6 +32,7 @@ import { diskSpaceMetrics } from './metrics/disk-space.ts';
 import { keyMetrics } from './metrics/keys.ts';
 import { memberMetrics } from './metrics/member.ts';
 import { processMetrics } from './metrics/process.ts';
+import type { MetricsRegistry } from './metrics/registry.ts';
 
 export interface HttpFrontConfig {
   /** Whether HTTP has its own listeners, so that the client port serves only gRPC. */
@@ -58,6 +59,8 @@ export interface HttpFront {
   readonly httpTransport: GrpcServer | null;
   readonly metricsTransport: GrpcServer | null;
   addMetrics(source: MetricsSource): void;
+  /** The text that `/metrics` serves. */
+  readMetrics(): Promise<string>;
   /** Call it before the server listens. */
   addRoutes(routes: FeatureRoutes): void;
   /** Starts loading the apps ahead of the first request. */
@@ -140,6 +143,7 @@ export function createHttpFront(
   const httpTransport = config.hasOwnListeners ? httpOnlyTransport(client, config) : null;
   const metrics = nodeHttpHandOver(serverOf('metrics'));
   const metricsTransport = config.hasMetricsListeners ? httpOnlyTransport(metrics, config) : null;
+  let registry: Promise<MetricsRegistry> | undefined;
   let closing: Promise<unknown> | null = null;
   return {
     handOver: config.hasOwnListeners ? undefined : client,
@@ -147,6 +151,10 @@ export function createHttpFront(
     httpTransport,
     metricsTransport,
     addMetrics: (source) => sources.push(source),
+    async readMetrics() {
+      registry ??= import('./metrics/registry.ts').then((found) => new found.MetricsRegistry(sources, env));
+      return String(await (await registry).scrape());
+    },
     addRoutes: (routes) => features.push(routes),
     prepare() {
       client.prepare();

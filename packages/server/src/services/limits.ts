@@ -1,18 +1,24 @@
 /** The methods of our own service that set and list quotas and the limits of users. */
+import { prefix as prefixRange } from '@quorate/client/internal';
 import { Status, type UnaryCall } from '@quorate/grpc-server';
-import { type Init, type MethodDescriptor, services, type Quota as WireQuota } from '@quorate/proto';
+import {
+  defaultTotalBytes,
+  type Init,
+  type MethodDescriptor,
+  services,
+  type Quota as WireQuota,
+} from '@quorate/proto';
 import type { Operation } from '../apply/operations.ts';
 import { inByteOrder } from '../auth/auth-store.ts';
 import { MAX_PREFIX_BYTES, type PrefixQuota } from '../limits/quota.ts';
 import type { ServedMember } from '../member/views.ts';
+import { waitingCallerOf } from './auth/authorized-call.ts';
 import { confirmReadFor } from './confirm-read.ts';
 import type { ResponseHeader } from './header.ts';
 import { fail, proposeFor, type Route, unaryRoute } from './unary.ts';
 
 const Quorate = services['quoratepb.Quorate'];
 
-/** By default a prefix may have as much history as current bytes, and at least this much. */
-const MIN_HISTORY_BYTES = 16 * 1024 * 1024;
 const BAD_BOUND = `a bound must be between 0 and ${Number.MAX_SAFE_INTEGER}`;
 
 export function limitHandlers(member: ServedMember, header: ResponseHeader): Route[] {
@@ -22,6 +28,17 @@ export function limitHandlers(member: ServedMember, header: ResponseHeader): Rou
     const { prefix, bounds, keys, bytes, cursor } = quota;
     const historyBytes = quota.historyBytes(store.compactRevision);
     return { prefix, ...bounds, keys, liveBytes: bytes, historyBytes, counting: cursor !== null };
+  }
+
+  /**
+   * A quota that refuses a user's writes may cover keys of others, whose number and size are not its affair.
+   */
+  function describeFor(user: string, quota: PrefixQuota): Init<WireQuota>[] {
+    const { isRoot, readable, writable } = member.auth.grantsOf(user);
+    const { key, end: rangeEnd } = prefixRange(quota.prefix);
+    if (isRoot || readable.covers({ key, rangeEnd })) return [describe(quota)];
+    const concernsUser = [readable, writable].some((keys) => keys.overlaps({ key, rangeEnd }));
+    return concernsUser ? [{ prefix: quota.prefix, ...quota.bounds, usageHidden: true }] : [];
   }
 
   function reply<Request, Response>(
@@ -52,11 +69,11 @@ export function limitHandlers(member: ServedMember, header: ResponseHeader): Rou
 
   function query<Request, Response>(
     method: MethodDescriptor<Request, Response>,
-    answer: (request: Request) => Init<Response>,
+    answer: (request: Request, call: UnaryCall) => Init<Response>,
   ): Route {
     return unaryRoute(member, method, (request, call, encodedBytes) =>
       confirmReadFor(member, call, encodedBytes, (error) =>
-        reply(call, method, error, () => answer(request)),
+        reply(call, method, error, () => answer(request, call)),
       ),
     );
   }
@@ -82,7 +99,11 @@ export function limitHandlers(member: ServedMember, header: ResponseHeader): Rou
       ({ prefix }) => ({ kind: 'quota-delete', prefix }),
       () => ({}),
     ),
-    query(Quorate.QuotaList, ({ prefix }) => ({ quotas: quotas.within(prefix).map(describe) })),
+    query(Quorate.QuotaList, ({ prefix, own }, call) => {
+      const found = quotas.within(prefix);
+      if (!own || !member.auth.isEnabled) return { quotas: found.map(describe) };
+      return { quotas: found.flatMap((quota) => describeFor(waitingCallerOf(call)?.user ?? '', quota)) };
+    }),
     change(
       Quorate.LimitSet,
       ({ user, ...given }) => {
@@ -104,9 +125,4 @@ function boundsOf<Name extends string>(given: Record<Name, bigint>): Record<Name
   const bounds = Object.entries(given).map(([name, bound]) => [name, Number(bound)] as const);
   const isValid = bounds.every(([, bound]) => Number.isSafeInteger(bound) && bound >= 0);
   return isValid ? (Object.fromEntries(bounds) as Record<Name, number>) : null;
-}
-
-function defaultTotalBytes(maxBytes: number): number {
-  if (maxBytes === 0) return 0;
-  return Math.min(Number.MAX_SAFE_INTEGER, maxBytes + Math.max(maxBytes, MIN_HISTORY_BYTES));
 }

@@ -52,6 +52,8 @@ export interface Services {
 export interface ServiceOptions {
   /** What `endpoint status` shows beyond etcd's fields. Default: nothing. */
   readonly ownStatus?: () => OwnStatus;
+  /** The metrics that the method Members can include, in Prometheus's text format. Default: none. */
+  readonly readMetrics?: () => Promise<string>;
   /** Where snapshot downloads are staged. Without it, Maintenance.Snapshot is not served. */
   readonly snapshotFiles?: SnapshotFiles;
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
@@ -69,6 +71,7 @@ export interface ServiceOptions {
 export function createServices(member: ServedMember, options: ServiceOptions = {}): Services {
   const { snapshotFiles, stopServingOnDefragment = false, wouldCopyFillDisk = () => false } = options;
   const tokens = options.tokens ?? new SimpleTokens(member, DEFAULT_AUTH.simpleTokenTtlMs);
+  const { readMetrics = async () => '' } = options;
   const { ownStatus = () => ({ build: '', backup: '', ancestors: '' }) } = options;
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);
   const authenticator = new Authenticator(member, tokens, options.clientCertAuth ?? false);
@@ -100,7 +103,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),
-      ...maintenanceHandlers(member, header, ownStatus, wouldDefragmentFillDisk, () => {
+      ...maintenanceHandlers(member, header, ownStatus, readMetrics, wouldDefragmentFillDisk, () => {
         const end = maintenanceMetrics.defragment();
         if (stopServingOnDefragment) health.setDefragmenting(true);
         return (succeeded) => {

@@ -2,8 +2,8 @@
  * Refuses the calls that a member cannot serve in its present state. `auth/policy.ts` says for each method in
  * which states it is served.
  *
- * A learner serves only Status, Snapshot and serializable ranges (sem-168, sem-169). It may be far behind, so
- * every other call is refused, which makes load-balancing clients move on.
+ * A learner serves only Status, Members, Snapshot and serializable ranges (sem-168, sem-169). It may be far
+ * behind, so every other call is refused, which makes load-balancing clients move on.
  *
  * A joining member serves only Status: its store may not even know yet that authentication is on. A stale one
  * serves no watches, which would begin in the past. The KV service refuses its serializable reads. One that

@@ -31,6 +31,8 @@ const ALLOWED: Record<string, [callers: string[], request?: object]> = {
   LeaseLeases: [READERS],
   MemberList: [USERS],
   Status: [USERS],
+  Members: [USERS],
+  Logout: [USERS],
   Alarm: [['root'], { action: 1 }],
   AuthStatus: [['anonymous', ...USERS]],
   Authenticate: [CALLERS, { name: 'root', password: 'wrong' }],

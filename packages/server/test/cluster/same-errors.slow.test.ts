@@ -84,6 +84,9 @@ const ROWS: readonly Row[] = [
   row(Quorate.Usage, {}),
   row(Quorate.Search, { key }),
   row(Quorate.Top, {}),
+  row(Quorate.Members, {}),
+  row(Quorate.Maintain, { memberId: 9n }),
+  row(Quorate.Logout, {}),
   row(Health.Check, {}),
   row(Health.List, {}),
   row(Health.Watch, {}),
@@ -166,7 +169,11 @@ test('the table has every call but those of authentication', () => {
 
 test('sem-168 sem-169 err-ErrGRPCNotSupportedForLearner a learner, with a leader and without', async () => {
   const { cluster, learner } = await members(1);
-  const refused = { ...everywhere(ANSWER.learner), 'Maintenance/Status': ANSWER.ok };
+  const refused = {
+    ...everywhere(ANSWER.learner),
+    'Maintenance/Status': ANSWER.ok,
+    'Quorate/Members': ANSWER.ok,
+  };
   expect(await table(cluster, learner)).toEqual(refused);
   const local = row(KV.Range, { key, serializable: true });
   expect(await outcome(cluster, learner, local, {})).toBe('OK');
@@ -213,6 +220,9 @@ test('sem-009 sem-016 without a leader, for callers that do not', async () => {
     'Quorate/Usage': ANSWER.read,
     'Quorate/Search': ANSWER.read,
     'Quorate/Top': ANSWER.ok,
+    'Quorate/Members': ANSWER.ok,
+    'Quorate/Maintain': '5 etcdserver: member not found',
+    'Quorate/Logout': '9 etcdserver: authentication is not enabled',
     'Lock/Lock': ANSWER.noLeader,
     'Lock/Unlock': ANSWER.noLeader,
     'Election/Campaign': ANSWER.noLeader,

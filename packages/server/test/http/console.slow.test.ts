@@ -44,6 +44,15 @@ test.each([{ console: 'off' }, { 'enable-grpc-gateway': 'false' }])(
   },
 );
 
+test('read-only guards v2 too', async () => {
+  const { port, origin } = await start({ console: 'read-only', 'enable-v2': 'true' });
+  const status = async (method: string, headers: Record<string, string>) =>
+    (await ask(port, { method, path: '/v2/keys/key?value=1', headers })).status;
+  expect(await status('PUT', {})).toBe(201);
+  for (const method of ['PUT', 'POST', 'DELETE']) expect(await status(method, { origin })).toBe(403);
+  expect(await status('GET', { origin })).toBe(200);
+});
+
 test('read-only refuses every change of a page, but not those of programs or of a page that --cors names', async () => {
   const { origin, post } = await start({ console: 'read-only', cors: 'http://app.example' });
   const key = b64('key');
@@ -56,6 +65,7 @@ test('read-only refuses every change of a page, but not those of programs or of 
     ['lease/keepalive', { ID: 1 }],
     ['maintenance/alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' }],
     ['auth/user/add', { name: 'user' }],
+    ['quorate/maintain', { member_id: 1, task: 'DEFRAGMENT' }],
     ['quorate/quota/set', { prefix: key, max_keys: 1 }],
   ];
   for (const [path, body] of changes)
@@ -64,6 +74,7 @@ test('read-only refuses every change of a page, but not those of programs or of 
     ['kv/range', { key }],
     ['kv/txn', { success: [{ request_range: { key } }] }],
     ['maintenance/alarm', { action: 'GET' }],
+    ['quorate/members', {}],
   ];
   for (const [path, body] of reads) expect((await post(path, body, origin)).status, path).toBe(200);
   for (const from of [undefined, 'http://app.example'])

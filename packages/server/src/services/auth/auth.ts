@@ -23,7 +23,8 @@ import { confirmReadFor } from '../confirm-read.ts';
 import { resumableStatusOf } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
-import { fail, refuse, unaryMethod } from '../unary.ts';
+import { fail, proposeFor, type Route, refuse, unaryMethod, unaryRoute } from '../unary.ts';
+import { tokenOf } from './authenticator.ts';
 import { callerOf } from './authorized-call.ts';
 import type { TokenProvider } from './tokens.ts';
 
@@ -40,7 +41,7 @@ export function authHandlers(
   header: ResponseHeader,
   passwords: Passwords,
   tokens: TokenProvider,
-): [path: string, handler: Handler][] {
+): Route[] {
   const { auth, env } = member;
   const currentHeader = () => header.encode(member.store.revision);
   const failures = { second: 0, logged: 0, suppressed: 0 };
@@ -116,6 +117,17 @@ export function authHandlers(
     return tokens.issue({ user: name, passwordId: user!.passwordId }, call.deadlineMs);
   }
 
+  function logOut(_request: unknown, call: UnaryCall, encodedBytes: number): void {
+    const loginIndex = tokens.loginIndexOf?.(tokenOf(call) ?? '');
+    if (!auth.isEnabled) refuse(call, 'AUTH_NOT_ENABLED');
+    else if (loginIndex === undefined)
+      call.fail(Status.FAILED_PRECONDITION, 'only a simple token can be ended');
+    else
+      proposeFor(member, call, { kind: 'logout', loginIndex }, encodedBytes, (error) =>
+        error === null ? call.reply(encodeHeaderResponse(header, member.store.revision)) : fail(call, error),
+      );
+  }
+
   function logFailure(fields: Record<string, unknown>): void {
     const second = Math.floor(env.monotonicMs() / 1000);
     if (second !== failures.second) Object.assign(failures, { second, logged: 0 });
@@ -145,6 +157,7 @@ export function authHandlers(
       Auth.Authenticate.path,
       unaryMethod(member, (bytes) => Auth.Authenticate.request.decode(bytes), authenticate),
     ],
+    unaryRoute(member, services['quoratepb.Quorate'].Logout, logOut),
     ...AUTH_CHANGES.map((method): [string, Handler] => [
       Auth[method].path,
       unaryMethod(member, (bytes) => decodeAuthChange(method, bytes), hashAndPropose),

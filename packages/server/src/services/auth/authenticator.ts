@@ -100,7 +100,7 @@ export class Authenticator {
 }
 
 /** sem-159. */
-function tokenOf({ metadata }: CallContext): string | undefined {
+export function tokenOf({ metadata }: CallContext): string | undefined {
   const value = metadata.get(metadataKeys.token) ?? metadata.get(metadataKeys.authorization);
   if (typeof value !== 'string') return undefined;
   return value.startsWith(BEARER) ? value.slice(BEARER.length) : value;

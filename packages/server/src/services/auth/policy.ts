@@ -196,9 +196,15 @@ export function methodPolicies(maxTxnOps: number): ReadonlyMap<string, MethodPol
       Usage: reads(derived('read', quorate.Usage, ({ prefix }) => readPrefix(prefix))),
       Search: reads(derived('read', quorate.Search, ({ key, rangeEnd }) => [read(key, rangeEnd)])),
       Top: reads(fixed('read', ROOT_ONLY)),
+      Members: reads(fixed('read', ANY_USER), { ...LOCAL, learner: true }),
+      Maintain: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
+      // It changes no data, and a read-only console has to end its logins too.
+      Logout: reads(fixed('write', ANY_USER)),
       QuotaSet: changes(fixed('write', ROOT_ONLY)),
       QuotaDelete: changes(fixed('write', ROOT_ONLY)),
-      QuotaList: reads(derived('read', quorate.QuotaList, ({ prefix }) => readPrefix(prefix))),
+      QuotaList: reads(
+        derived('read', quorate.QuotaList, ({ prefix, own }) => (own ? ANY_USER : readPrefix(prefix))),
+      ),
       Move: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
       LimitSet: changes(fixed('write', ROOT_ONLY)),
       LimitList: reads(

@@ -70,6 +70,15 @@ export class SimpleTokens implements TokenProvider, AuthObserver, LoginObserver 
     return session.caller;
   }
 
+  loginIndexOf(token: string): number | undefined {
+    return this.#byToken.get(token)?.index;
+  }
+
+  onLogout(loginIndex: number): void {
+    const session = this.#byIndex.get(loginIndex);
+    if (session !== undefined) this.#drop(session);
+  }
+
   onLogin(index: number, caller: Caller, digest: Uint8Array): void {
     const nowMs = this.#member.env.monotonicMs();
     if (nowMs >= this.#nextSweepMs) {

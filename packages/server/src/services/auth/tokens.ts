@@ -12,6 +12,8 @@ export interface TokenProvider {
   issue(caller: Caller, deadlineMs: number): Promise<string>;
   /** The fast path of every request. @returns null unless the token is known to be valid now */
   lookUp(token: string): Identity | null;
+  /** The index of the log entry that issued a token. A token without one cannot be ended early. */
+  loginIndexOf?(token: string): number | undefined;
   /** The slow path: does what it takes for `lookUp` to know the token if it is valid. Never rejects. */
   verify?(token: string): Promise<void>;
 }

@@ -6,6 +6,7 @@
 import { ValueError } from '@quorate/go-compat/flags';
 import type { UnaryCall } from '@quorate/grpc-server';
 import {
+  type Member,
   type MemberAddRequest,
   MemberAddResponse,
   type MemberListRequest,
@@ -85,7 +86,7 @@ function peerUrlsOf(urls: readonly string[]): readonly string[] | null {
   }
 }
 
-function toMessage(info: MemberInfo) {
+export function toMessage(info: MemberInfo): Member {
   return {
     ID: info.id,
     name: info.name,

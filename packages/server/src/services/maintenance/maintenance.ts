@@ -30,10 +30,11 @@ import {
   services,
 } from '@quorate/proto';
 import { LOG_HUNG } from '../../consensus/leader-watch.ts';
-import { NoRoomForCopyError } from '../../errors.ts';
+import { type Done, NoRoomForCopyError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, type Route, refuse, unaryRoute } from '../unary.ts';
+import { otherMemberHandlers } from './other-members.ts';
 
 type Alarms = ReturnType<ServedMember['alarms']>;
 
@@ -45,6 +46,7 @@ export function maintenanceHandlers(
   member: ServedMember,
   header: ResponseHeader,
   ownStatus: () => OwnStatus,
+  readMetrics: () => Promise<string>,
   wouldCopyFillDisk: () => boolean,
   onDefragment: () => (succeeded: boolean) => void,
 ): Route[] {
@@ -112,7 +114,7 @@ export function maintenanceHandlers(
     });
   }
 
-  function defragment(_request: unknown, call: UnaryCall): void {
+  function defragment(done: Done): void {
     let ended: ReturnType<typeof onDefragment> | undefined;
     // The store asks once it has removed what was compacted, which may be what makes the copy fit.
     const beforeCopy = (): Error | null => {
@@ -122,9 +124,7 @@ export function maintenanceHandlers(
     };
     store.defragment((error) => {
       ended?.(error === null);
-      if (error !== null) fail(call, error);
-      // etcd sends this response without a header (sem-003).
-      else call.reply(DefragmentResponse.encode({}));
+      done(error);
     }, beforeCopy);
   }
 
@@ -160,9 +160,17 @@ export function maintenanceHandlers(
     unaryRoute(member, Maintenance.Hash, hash),
     unaryRoute(member, Maintenance.HashKV, hashKv),
     unaryRoute(member, Maintenance.Alarm, alarm),
-    unaryRoute(member, Maintenance.Defragment, defragment),
+    unaryRoute(member, Maintenance.Defragment, (_request, call) =>
+      // etcd sends this response without a header (sem-003).
+      defragment((error) => (error === null ? call.reply(DefragmentResponse.encode({})) : fail(call, error))),
+    ),
     unaryRoute(member, Maintenance.MoveLeader, moveLeader),
     unaryRoute(member, Maintenance.Downgrade, downgrade),
+    ...otherMemberHandlers(member, header, {
+      status: () => ({ status: encodeStatus(member, header), build: ownStatus().build }),
+      metrics: readMetrics,
+      defragment,
+    }),
   ];
 }
 

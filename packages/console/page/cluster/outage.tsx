@@ -1,0 +1,60 @@
+/** Says why the page cannot do its work, and what to do about that. */
+import type { VNode } from 'preact';
+import { t } from '../lib/preferences.ts';
+import { HOME, health, site } from '../lib/session.ts';
+import { Notice } from '../ui/parts.tsx';
+
+export function Outage(): VNode | null {
+  const state = health.value;
+  if (state === 'ok' || state === 'starting' || state === 'login') return null;
+  const [title, advice] = {
+    offline: [
+      t('The cluster cannot be reached.', '无法连接到集群。'),
+      t(
+        'What you see may be out of date. The page keeps trying, and goes on by itself.',
+        '当前内容可能已过时。页面会不断重试并自动恢复。',
+      ),
+    ],
+    'no-leader': [
+      t('This member has no leader.', '该成员没有领导者。'),
+      t(
+        'Reads, writes and logins wait until more than half of the members are up and can reach each other. Start the members that are down, or mend the network. If most are lost for good, restore the cluster from a backup.',
+        '在过半成员恢复并能互相通信之前，读写和登录都会等待。请启动宕机的成员或修复网络。如果多数成员已永久丢失，请从备份恢复集群。',
+      ),
+    ],
+    learner: [
+      t('This member is a learner.', '该成员是学习者。'),
+      t(
+        'It serves neither keys nor logins until it is promoted. Use the console of a member that has a vote.',
+        '在被提升之前，它不提供键的读写和登录。请使用有投票权的成员的控制台。',
+      ),
+    ],
+    'catching-up': [
+      t('This member is catching up.', '该成员正在追赶进度。'),
+      t(
+        'It serves clients once it has all data of its cluster, or once a move from etcd is finished.',
+        '待其取得集群的全部数据，或从 etcd 的迁移完成后，才会提供服务。',
+      ),
+    ],
+  }[state];
+  const { members = [], memberId } = site.value ?? {};
+  const others = members.filter(
+    ({ id, origins }) => id !== memberId && origins.length > 0 && !origins.includes(HOME),
+  );
+  return (
+    <Notice tone={state === 'offline' ? 'bad' : 'warning'}>
+      <strong>{title}</strong> {advice}
+      {others.length > 0 && (
+        <ul class="others">
+          <li>{t('The consoles of the other members:', '其他成员的控制台：')}</li>
+          {others.map(({ id, origins: [origin], isConnected }) => (
+            <li key={id}>
+              <a href={`${origin}/console/#/cluster`}>{origin}</a>
+              {state !== 'offline' && !isConnected && t(' (no connection)', '（无连接）')}
+            </li>
+          ))}
+        </ul>
+      )}
+    </Notice>
+  );
+}
