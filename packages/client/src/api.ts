@@ -3,7 +3,16 @@
 export type { Access, Auth, AuthStatus, Permission, Role, User } from './admin/auth.ts';
 export type { Cluster, Member } from './admin/cluster.ts';
 export type { Quota, QuotaBounds, Quotas, UserBounds, UserLimit, UserLimits } from './admin/limits.ts';
-export type { Alarm, AlarmKind, HashKv, Maintenance, SnapshotPart, Status } from './admin/maintenance.ts';
+export type {
+  Alarm,
+  AlarmKind,
+  HashKv,
+  Maintenance,
+  MemberWarning,
+  SnapshotPart,
+  Status,
+} from './admin/maintenance.ts';
+export type { Setting, SettingName, Settings } from './admin/settings.ts';
 export { type Bytes, toBytes, toText } from './base/bytes.ts';
 export type { CallEnd, CallHook, CallStart } from './base/call-hook.ts';
 export {

@@ -1,10 +1,12 @@
 /** The client: one object with the services on it. */
+
 import type { Init, ServerStreamingMethod, UnaryMethod } from '@quorate/proto';
 import { Auth } from './admin/auth.ts';
 import { Cluster } from './admin/cluster.ts';
 import { Quotas, UserLimits } from './admin/limits.ts';
 import { Maintenance } from './admin/maintenance.ts';
 import { followMembers } from './admin/member-follower.ts';
+import { Settings } from './admin/settings.ts';
 import { checkOptions } from './base/check-options.ts';
 import { WatchCanceledError } from './base/errors.ts';
 import { type CallOptions, type ConnectOptions, callOptions, resolveOptions } from './base/options.ts';
@@ -30,6 +32,7 @@ export class Client extends Namespace implements AsyncDisposable {
   readonly inspect: Inspect;
   readonly quotas: Quotas;
   readonly limits: UserLimits;
+  readonly settings: Settings;
   /** @internal */
   readonly rpc: RpcClient;
   /** Keyed by `requireLeader`, which applies to a whole stream. */
@@ -49,6 +52,7 @@ export class Client extends Namespace implements AsyncDisposable {
     this.inspect = new Inspect(this);
     this.quotas = new Quotas(this.rpc);
     this.limits = new UserLimits(this.rpc);
+    this.settings = new Settings(this.rpc);
     if (options.followMembers) followMembers(this.rpc, this.cluster);
   }
 

@@ -358,7 +358,10 @@ describe.skipIf(!installed)('quoratectl as a process', () => {
     const health = await ours({ args: ['endpoint', 'health'], env });
     expect(health.stderr).toContain('failed to commit proposal: Active Alarm(s): NOSPACE \n');
     const put = await ours({ args: ['put', 'k', 'v'], env });
-    expect(put).toMatchObject({ code: 1, stderr: 'Error: etcdserver: mvcc: database space exceeded\n' });
+    expect(put).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/^Error: etcdserver: mvcc: database space exceeded\. .*settings set/),
+    });
     const disarmed = await ours({ args: ['alarm', 'disarm'], env });
     expect(disarmed.stdout).toBe(`memberID:${header.memberId} alarm:NOSPACE\n`);
     expect((await ours({ args: ['alarm', 'list'], env })).stdout).toBe('');

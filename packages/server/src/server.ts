@@ -7,6 +7,7 @@
 
 import { createGrpcServer, nodeEnv } from '@quorate/grpc-server';
 import { withBoundPort } from './config/advertise.ts';
+import { ownSettings } from './config/cluster-settings.ts';
 import type { ServerConfig } from './config/config.ts';
 import { announceConsole, startConsole } from './console/start.ts';
 import { SPOOL_FOLDER, walDirectoryOf } from './data-folder/data-folder.ts';
@@ -16,7 +17,6 @@ import { createHttpFront, type HttpFrontConfig } from './http/front.ts';
 import { memoryMetrics } from './http/metrics/memory.ts';
 import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
-import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace } from './member/auto-space.ts';
 import type { Member } from './member/member.ts';
 import { hasLog } from './member/recovery.ts';
@@ -38,6 +38,7 @@ import type { ServerTls } from './tls/server-tls.ts';
 import { startV2 } from './v2/start.ts';
 import { checkPorts, openTls, type PlannedThreads, prepareThreads } from './wiring/before-start.ts';
 import { countInAccounts } from './wiring/gauges.ts';
+import { followSettings } from './wiring/live-settings.ts';
 import { peerWorld } from './wiring/peer-world.ts';
 import { RunningServer, type Server } from './wiring/running-server.ts';
 import { httpConfig, memberConfig, transportLimits } from './wiring/settings.ts';
@@ -80,12 +81,11 @@ async function serve(
     const backup =
       config.backup && (await (await import('./backup/start.ts')).startBackup(member, config.backup));
     if (backup === null) warnOfUnusedSpool(config, world);
-    const compaction = startAutoCompaction(member, config.autoCompaction);
+    const findWarnings = followSettings(member, config, world);
     const { env } = world;
     const descriptors = new DescriptorReserve(env);
     const cpuLimit = new CpuLimitMonitor(env);
     void member.stopped.then(() => {
-      compaction.stop();
       descriptors.stop();
       cpuLimit.stop();
     });
@@ -104,6 +104,8 @@ async function serve(
         backup: backup?.state() ?? '',
         ancestors: ancestorsOf(member.store).map(formatId).join(),
       }),
+      ownSettings: ownSettings(config),
+      findWarnings,
       tokens,
       hasher: bcryptHasher(bcryptCost),
       clientCertAuth: config.clientCertAuth,

@@ -2,11 +2,13 @@
  * The Maintenance service. Except for alarms, each call concerns only the member that answers it, so use a
  * client with a single endpoint.
  */
+
 import { AlarmRequest_AlarmAction as Action, AlarmType, services } from '@quorate/proto';
 import { checkId, checkInt64, toCount } from '../base/bytes.ts';
 import { type CallOptions, callOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { type Header, toHeader } from '../base/response.ts';
+import { QUORATE } from '../rpc/own-service.ts';
 import type { RpcClient } from '../rpc/rpc-client.ts';
 import { readStream } from '../rpc/server-stream.ts';
 
@@ -36,6 +38,15 @@ export interface Alarm {
   readonly memberId: bigint;
   /** A kind that this version does not know is given as its number. */
   readonly kind: AlarmKind | number;
+}
+
+/** What a member asks its operator to mend. */
+export interface MemberWarning {
+  /** `compaction` if history is filling the database, or `backups`. */
+  readonly check: string;
+  /** Whole sentences, which for `compaction` say when the database will be full. */
+  readonly problem: string;
+  readonly advice: string;
 }
 
 export interface HashKv {
@@ -91,6 +102,12 @@ export class Maintenance {
         targetVersion: s.downgradeInfo?.targetVersion ?? '',
       },
     });
+  }
+
+  /** What the member that answers finds wrong with its store and its backup. Needs root, and Quorate. */
+  async warnings(options: CallOptions = {}): Promise<readonly MemberWarning[]> {
+    const { warnings } = await this.rpc.unary(QUORATE.Warnings, {}, 'read', callOptions(options));
+    return warnings.map(({ check, problem, advice }) => ({ check, problem, advice }));
   }
 
   /** Hash of the whole database file: for tests; not comparable between members. */

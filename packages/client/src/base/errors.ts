@@ -54,7 +54,7 @@ export class ClientError extends Error {
   readonly status: GrpcStatusName;
   /** Whether the same request may be sent again. */
   readonly retry: RetryHint;
-  /** True when the text came from the server, word for word. */
+  /** True when the text came from the server. Only that of NO_SPACE has advice added. */
   readonly fromServer: boolean;
   /**
    * True when a write may have been applied, or may still be: it was sent, and neither its answer nor a
@@ -170,12 +170,17 @@ export function isTooLarge({ status, message }: ClientError): boolean {
   return status === 'RESOURCE_EXHAUSTED' && message.includes('larger than');
 }
 
+/** The server cannot say this itself, because etcd's clients recognise the error by its exact text. */
+const NO_SPACE_ADVICE =
+  'If old versions of keys fill it, `quoratectl settings set auto-compaction-retention 1h` drops them. ' +
+  '`quoratectl doctor` says more.';
+
 /** Converts a gRPC status to a `ClientError`. */
 export function fromStatus(status: number, details: string, cause?: unknown): ClientError {
   const name = grpcStatusName(status);
   const code = errorCodeOf(details);
   if (code !== undefined)
-    return new ClientError(code, details, {
+    return new ClientError(code, code === 'NO_SPACE' ? `${details}. ${NO_SPACE_ADVICE}` : details, {
       status: name,
       retry: errorFacts[code].retry,
       fromServer: true,

@@ -11,6 +11,7 @@ import { everyday } from './everyday.ts';
 import { limits } from './limits.ts';
 import { offlineCommands, snapshotCommands } from './offline.ts';
 import { recipes } from './recipes.ts';
+import { settings } from './settings.ts';
 
 export const PROGRAM = 'quoratectl';
 
@@ -301,7 +302,7 @@ export const sections: readonly Section[] = [
   { title: 'Concurrency commands', entries: concurrency },
   { title: 'Coordination and discovery commands', entries: recipes },
   { title: 'Authentication commands', entries: authentication },
-  { title: 'Quota and limit commands', entries: limits },
+  { title: 'Quota, limit and settings commands', entries: [...limits, settings] },
   { title: 'Offline commands', entries: offline },
   { title: 'Utility commands', entries: utility },
 ];

@@ -44,7 +44,7 @@ const commands: readonly Command[] = [
     name: 'doctor',
     usage: '',
     summary: 'Checks the cluster, and says what to do about each finding',
-    description: 'The exit code is 1 if there is a warning or a critical finding. -w json serves scripts.',
+    description: 'The exit code is 1 if there is any finding but a note. -w json serves scripts.',
     flags: {},
     load: async () => (await import('../commands/doctor.ts')).doctor,
   },

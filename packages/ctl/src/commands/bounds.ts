@@ -35,12 +35,16 @@ export async function onQuorate<T>(
   context: Context,
   missing: string,
   work: (client: Client) => Promise<T>,
+  release = '0.2',
 ): Promise<T> {
   checkFormat(context.globals.string('write-out'), ['simple', 'json', 'table']);
   try {
     return await work(await context.quickClient());
   } catch (error) {
     if (!isUnsupported(error)) throw error;
-    throw new CommandError(ExitCode.ERROR, `this server has no ${missing}: they need Quorate 0.2 or later`);
+    throw new CommandError(
+      ExitCode.ERROR,
+      `this server has no ${missing}: they need Quorate ${release} or later`,
+    );
   }
 }

@@ -7,7 +7,7 @@ import { displayLines } from '../output/display.ts';
 import { checkFormat } from '../output/report.ts';
 import { painter } from '../output/terminal.ts';
 
-const STYLES = { ok: 'green', note: 'dim', warning: 'yellow', critical: 'red' } as const;
+const STYLES = { ok: 'green', note: 'dim', skipped: 'yellow', warning: 'yellow', critical: 'red' } as const;
 
 export const doctor: Run = async (context, { args }) => {
   if (args.length > 0) throw badArgs('doctor takes no arguments');

@@ -5,7 +5,7 @@ import { examine } from './checks.ts';
 const NOW_SEC = 1_800_000_000;
 const DAY_SEC = 86_400;
 
-function member(name, { status = {}, metrics = {}, scrape = {}, urls = {}, down } = {}) {
+function member(name, { status = {}, metrics = {}, scrape = {}, urls = {}, warnings = [], down } = {}) {
   const all = {
     process_start_time_seconds: NOW_SEC - 2 * DAY_SEC,
     quorate_disk_free_bytes: 1e11,
@@ -24,6 +24,7 @@ function member(name, { status = {}, metrics = {}, scrape = {}, urls = {}, down 
   };
   return {
     name,
+    warnings,
     member: {
       isLearner: false,
       clientUrls: [`https://${name}:2379`],
@@ -70,16 +71,21 @@ test.each([
 });
 
 test.each([
-  [/^quorum critical a does not answer \(refused\)\. Start it/, { down: 'refused' }],
   [/^quorum critical There is no leader for a\./, { status: { leader: 0n } }],
-  [/^quorum warning There are no metrics/, { scrape: null }],
+  [
+    /^backups warning On a: The key is here. Move it./,
+    { warnings: [{ check: 'backups', problem: 'The key is here.', advice: 'Move it.' }] },
+  ],
   [/^versions warning .*0\.9\.0 on a; 1\.0\.0 on b, c\./, { status: { build: '0.9.0' } }],
   [/^disks warning On a, 10 % /, { metrics: syncs(900) }],
   [/^disks critical a has 1\.0 MB /, { metrics: { quorate_disk_free_bytes: 1e6 } }],
   [/^disks critical The disk of a /, { metrics: { quorate_disk_wait_seconds: 20 } }],
   [/^quota warning .* 90 % .*Run `defrag`/, { status: { dbSize: 9n * 10n ** 8n } }],
   [/^quota warning .* 100 MB a day, .* 10 days/, { metrics: growing }],
-  [/^quota critical .*alarm disarm/, { status: { errors: ['memberID:1 alarm:NOSPACE'] } }],
+  [
+    /^quota critical .*settings set quota-backend-bytes/,
+    { status: { errors: ['memberID:1 alarm:NOSPACE'] } },
+  ],
   [/^compaction warning /, { metrics: busy }],
   [/^integrity critical /, { status: { errors: ['memberID:1 alarm:CORRUPT'] } }],
   [/^clocks warning The clock of a is 7 s /, { scrape: { clockOffsetMs: { least: 8000, most: 9000 } } }],
@@ -103,4 +109,15 @@ test('a port is open unless it needs a login or a certificate', () => {
     expect.stringMatching(/^ports critical Whoever reaches/),
   ]);
   expect(findings({}, { isAuthEnabled: false, hasClientCertificate: true })).toEqual([]);
+});
+
+test('a check that could not be made is not called sound', () => {
+  const skipped = (first) =>
+    findings(first).flatMap((text) => /^(\w+) skipped Not checked on a:/.exec(text)?.[1] ?? []);
+  expect(skipped({ scrape: null })).toEqual(['disks', 'compaction', 'clocks', 'certificates']);
+  expect(skipped({ warnings: null })).toEqual(['compaction', 'backups']);
+  expect(skipped({ down: 'refused' })).toHaveLength(8);
+  expect(findings({ down: 'refused' })[0]).toMatch(
+    /^quorum critical a does not answer \(refused\)\. Start it/,
+  );
 });

@@ -7,8 +7,11 @@ import { countOf } from '../output/display.ts';
 import { formatBytes } from '../text/go-values.ts';
 import type { ClusterFacts, MemberFacts } from './facts.ts';
 
-/** A `note` needs no action soon. A `critical` finding costs data or service now, or after one more fault. */
-export type Severity = 'note' | 'warning' | 'critical';
+/**
+ * A `note` needs no action soon. A `critical` finding costs data or service now, or after one more fault.
+ * `skipped` means that the check could not be made, which is no sign of health.
+ */
+export type Severity = 'note' | 'skipped' | 'warning' | 'critical';
 export type Finding = readonly [severity: Severity, problem: string, advice: string];
 
 type Answering = MemberFacts & { readonly status: QuorateStatus };
@@ -20,6 +23,10 @@ const metric = ({ scrape }: MemberFacts, name: string): number | undefined =>
   metricSeries(scrape?.text ?? '', name)[0]?.value;
 const size = (bytes: number | bigint): string => formatBytes(BigInt(Math.round(Number(bytes))));
 const namesOf = (members: readonly MemberFacts[]): string => members.map(({ name }) => name).join(', ');
+
+const isQuorate = ({ status }: Answering): boolean => status.build !== '';
+const howToSet = (one: Answering, name: string, value: string): string =>
+  isQuorate(one) ? `run \`settings set ${name} ${value}\`` : `restart the members with --${name}=${value}`;
 
 const quorum: Check = function* (up, { members }) {
   const voters = members.filter(({ member }) => !member.isLearner);
@@ -52,13 +59,6 @@ const quorum: Check = function* (up, { members }) {
       'note',
       `${voters.length} voters survive no more failures than ${voters.length - 1}.`,
       'Add or remove one.',
-    ];
-  const unmeasured = up.filter(({ scrape }) => scrape === null);
-  if (unmeasured.length > 0)
-    yield [
-      'warning',
-      `There are no metrics at the client URL of ${namesOf(unmeasured)}, so disks, compaction, clocks and certificates were not checked there.`,
-      'Check them in your monitoring.',
     ];
 };
 
@@ -95,7 +95,7 @@ const disks: Check = function* (up) {
       yield [
         free < 2 ** 28 ? 'critical' : 'warning',
         `${one.name} has ${size(free)} of free disk space, and needs ${size(needed)}.`,
-        'Make room, because a full disk stops the member.',
+        'Make room, because a full disk stops all writes.',
       ];
   }
 };
@@ -117,8 +117,10 @@ const quota: Check = function* (up, { nowMs }) {
   if (up.some(({ status }) => status.errors.some((error) => error.includes('NOSPACE'))))
     yield [
       'critical',
-      'The database has reached its quota, and refuses writes.',
-      'Delete keys, run `compaction` and `defrag`, and then `alarm disarm`.',
+      'The database has reached its quota or filled a disk, and refuses writes.',
+      up.every(isQuorate)
+        ? 'Run `settings set quota-backend-bytes SIZE`, or delete keys and run `compaction`. The alarm then ends by itself.'
+        : 'Delete keys, run `compaction` and `defrag`, and then `alarm disarm`.',
     ];
   for (const one of up) {
     const { dbSize, dbSizeInUse, dbSizeQuota } = one.status;
@@ -129,7 +131,7 @@ const quota: Check = function* (up, { nowMs }) {
       const advice =
         2n * dbSizeInUse < dbSize
           ? 'Run `defrag`, since most of the file is free.'
-          : 'See with `du` what fills it, or raise --quota-backend-bytes.';
+          : `See with \`du\` what fills it, or ${howToSet(one, 'quota-backend-bytes', 'SIZE')}.`;
       yield [
         share >= 0.95 ? 'critical' : 'warning',
         `The database of ${one.name} takes ${Math.floor(100 * share)} % of its quota of ${size(most)}.`,
@@ -145,7 +147,7 @@ const quota: Check = function* (up, { nowMs }) {
       yield [
         'warning',
         `The database of ${one.name} grows by ${size(perDay)} a day, and reaches its quota within ${countOf(Math.ceil(days), 'day')}.`,
-        'Set --auto-compaction-retention.',
+        `To drop old history, ${howToSet(one, 'auto-compaction-retention', '24h')}.`,
       ];
   }
 };
@@ -153,11 +155,13 @@ const quota: Check = function* (up, { nowMs }) {
 const compaction: Check = function* (up, { nowMs }) {
   const overwrites = (one: MemberFacts): number =>
     (metric(one, 'etcd_mvcc_put_total') ?? 0) - (metric(one, 'etcd_debugging_mvcc_keys_total') ?? 0);
+  // That warning says more, and its advice fits the member's growth.
+  if (up.some(({ warnings }) => warnings?.some(({ check }) => check === 'compaction'))) return;
   if (up.some((one) => overwrites(one) > 100_000) && !up.some((one) => isCompacting(one, nowMs)))
     yield [
       'warning',
       'The history has not been compacted for a day or more, so every old value is kept.',
-      'Set --auto-compaction-retention, for example to 1h.',
+      `To drop old history, ${howToSet(up[0]!, 'auto-compaction-retention', '1h')}.`,
     ];
 };
 
@@ -202,7 +206,7 @@ const certificates: Check = function* (up, { nowMs }) {
 };
 
 const backups: Check = function* (up, { nowMs }) {
-  if (up.some(({ status }) => status.build === '')) {
+  if (!up.every(isQuorate)) {
     yield ['note', 'These members do not report backups.', 'Make sure that `snapshot save` runs regularly.'];
     return;
   }
@@ -268,8 +272,37 @@ const CHECKS = {
   ports,
 };
 
+const NEED_METRICS = ['disks', 'compaction', 'clocks', 'certificates'];
+const NEED_WARNINGS = ['compaction', 'backups'];
+
+/** What the members warn of themselves. Those that say the same share a line. */
+function* reported(check: string, up: readonly Answering[]): Generator<Finding> {
+  const all = up.flatMap((one) => (one.warnings ?? []).map((warning) => ({ one, ...warning })));
+  const own = all.filter((warning) => warning.check === check);
+  for (const [problem, same] of Map.groupBy(own, (warning) => warning.problem))
+    yield ['warning', `On ${namesOf(same.map(({ one }) => one))}: ${problem}`, same[0]!.advice];
+}
+
+/** Says where a check has seen nothing, so that it is not taken to have passed there. */
+function* gaps(check: string, up: readonly Answering[], cluster: ClusterFacts): Generator<Finding> {
+  const skipped = (members: readonly MemberFacts[], why: string, advice: string): Finding[] =>
+    members.length === 0 ? [] : [['skipped', `Not checked on ${namesOf(members)}: ${why}.`, advice]];
+  if (check === 'ports' && cluster.isAuthEnabled === null)
+    yield ['skipped', 'The cluster does not say whether authentication is on.', 'Run `doctor` as root.'];
+  if (check === 'ports' || check === 'quorum') return;
+  const down = cluster.members.filter(({ status }) => typeof status === 'string');
+  yield* skipped(down, 'no answer', 'See quorum.');
+  const unmeasured = NEED_METRICS.includes(check) ? up.filter(({ scrape }) => scrape === null) : [];
+  yield* skipped(unmeasured, 'there are no metrics at the client URL', 'Check it in your monitoring.');
+  const silent = NEED_WARNINGS.includes(check) ? up.filter(({ warnings }) => warnings === null) : [];
+  yield* skipped(silent, "the member's own warnings were refused", 'Run `doctor` as root.');
+}
+
 /** The findings of each check, by its name. */
 export function examine(cluster: ClusterFacts): [check: string, findings: Finding[]][] {
   const up = cluster.members.filter((one): one is Answering => typeof one.status !== 'string');
-  return Object.entries(CHECKS).map(([name, check]) => [name, [...check(up, cluster)]]);
+  return Object.entries(CHECKS).map(([name, check]) => [
+    name,
+    [...check(up, cluster), ...reported(name, up), ...gaps(name, up, cluster)],
+  ]);
 }

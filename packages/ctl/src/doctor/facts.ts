@@ -1,5 +1,5 @@
 /** Asks a cluster for all that `doctor` judges. Nothing here changes the cluster. */
-import type { Client, Member } from '@quorate/client/core';
+import { type Client, isUnsupported, type Member, type MemberWarning } from '@quorate/client/core';
 import { type QuorateStatus, QuorateStatusMethod } from '@quorate/proto';
 import { type Scrape, scrape } from '../connection/metrics.ts';
 import { connectionProblem } from '../connection/reasons.ts';
@@ -15,6 +15,8 @@ export interface MemberFacts {
   readonly status: QuorateStatus | string;
   /** Null if its client URL serves no metrics. */
   readonly scrape: Scrape | null;
+  /** What the member itself warns of. Null if it would not tell, and empty if its release cannot. */
+  readonly warnings: readonly MemberWarning[] | null;
 }
 
 export interface ClusterFacts {
@@ -49,17 +51,19 @@ async function askMember(context: Context, member: Member): Promise<MemberFacts>
   let status = 'it has never started';
   for (const url of member.clientUrls) {
     try {
-      const answer = await (await context.client([url])).call(QuorateStatusMethod, {}, 'read');
+      const client = await context.client([url]);
+      const answer = await client.call(QuorateStatusMethod, {}, 'read');
       if (answer.header?.memberId !== member.id) throw new Error(`another member answers at ${url}`);
       return {
         name,
         member,
         status: answer,
+        warnings: await client.maintenance.warnings().catch((error) => (isUnsupported(error) ? [] : null)),
         scrape: await scrape(url, (await context.connectOptions([url])).tls),
       };
     } catch (error) {
       status = connectionProblem(error) || callErrorText(error);
     }
   }
-  return { name, member, status, scrape: null };
+  return { name, member, status, scrape: null, warnings: null };
 }

@@ -31,6 +31,7 @@ import { type AnyDefinition, definitionOf, type Operation } from './operations.t
 import type { Outcome } from './results.ts';
 import { NO_STAMP } from './stamp.ts';
 import type { OperationState, ReplicatedState } from './state.ts';
+import { StoredSettings } from './stored-settings.ts';
 
 /** The result of one entry. Exactly one of `outcome` and `refusal` is set. */
 export interface Applied {
@@ -90,6 +91,7 @@ class AppliedEntry implements Applying {
 export class Applier {
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
+  readonly settings: StoredSettings;
   readonly move: Move;
   readonly #state: OperationState;
   /** The entry whose transaction is suspended. */
@@ -98,8 +100,16 @@ export class Applier {
   constructor(state: ReplicatedState, failpoint: Failpoint) {
     this.quotas = new Quotas(state.store);
     this.userLimits = new UserLimits(state.store, state.auth);
+    this.settings = new StoredSettings(state.store);
     this.move = new Move(state.store, state.leases, state.auth);
-    this.#state = { ...state, quotas: this.quotas, userLimits: this.userLimits, move: this.move, failpoint };
+    this.#state = {
+      ...state,
+      quotas: this.quotas,
+      userLimits: this.userLimits,
+      settings: this.settings,
+      move: this.move,
+      failpoint,
+    };
   }
 
   /**

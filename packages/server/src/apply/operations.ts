@@ -25,6 +25,7 @@ import { PROCEDURE } from './procedure.ts';
 import type { Outcome } from './results.ts';
 import { REVISION_JUMP } from './revision-jump.ts';
 import type { OperationState } from './state.ts';
+import { SETTING } from './stored-settings.ts';
 import { V2_EXPIRE, V2_WRITE } from './v2/definitions.ts';
 
 export * from './kv-types.ts';
@@ -47,6 +48,7 @@ const TABLE = [
   QUOTA_COUNT,
   USER_LIMITS,
   ALARM,
+  SETTING,
   MEMBER_ATTRIBUTES,
   MEMBER_UPDATE,
   MEMBER_KEY,

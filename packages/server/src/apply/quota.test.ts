@@ -31,18 +31,18 @@ describe('quota', () => {
   });
 
   test('sem-176 size and cost together must stay below the limit; what costs nothing always fits', () => {
-    const quota = new SpaceQuota(1000, () => 800);
+    const quota = new SpaceQuota({ quotaBytes: 1000 }, () => 800);
     expect([quota.fits(199, 0), quota.fits(200, 0), quota.fits(0, 0)]).toEqual([true, false, true]);
-    expect(new SpaceQuota(1000, () => 5000).fits(0, 0)).toBe(true);
+    expect(new SpaceQuota({ quotaBytes: 1000 }, () => 5000).fits(0, 0)).toBe(true);
   });
 
   test('sem-174 no limit when it is zero or less', () => {
-    expect(new SpaceQuota(-1, () => 1e15).fits(1e9, 0)).toBe(true);
+    expect(new SpaceQuota({ quotaBytes: -1 }, () => 1e15).fits(1e9, 0)).toBe(true);
   });
 
   test('a store that has just shrunk has room at once', () => {
     let size = 2000;
-    const quota = new SpaceQuota(1000, () => size);
+    const quota = new SpaceQuota({ quotaBytes: 1000 }, () => size);
     expect(quota.fits(10, 0)).toBe(false);
     size = 0;
     expect(quota.fits(10, 0)).toBe(true);
@@ -50,7 +50,7 @@ describe('quota', () => {
 
   test('the size is asked again when it is old', () => {
     let size = 0;
-    const quota = new SpaceQuota(1000, () => size);
+    const quota = new SpaceQuota({ quotaBytes: 1000 }, () => size);
     expect(quota.fits(10, 0)).toBe(true);
     size = 2000;
     expect(quota.fits(10, 0)).toBe(true);

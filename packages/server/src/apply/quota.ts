@@ -22,33 +22,33 @@ export function hasSpareRoom(
 }
 
 export class SpaceQuota {
-  readonly #limitBytes: number;
+  readonly #limits: { readonly quotaBytes: number };
   readonly #sizeBytes: () => number;
   #lastSize = 0;
   #measuredMs = Number.NEGATIVE_INFINITY;
 
   /**
-   * @param limitBytes 0 or less means no limit
+   * @param limits whose quota may change; 0 or less means none
    * @param sizeBytes returns the size of the database, including unflushed writes
    */
-  constructor(limitBytes: number, sizeBytes: () => number) {
-    this.#limitBytes = limitBytes;
+  constructor(limits: { readonly quotaBytes: number }, sizeBytes: () => number) {
+    this.#limits = limits;
     this.#sizeBytes = sizeBytes;
   }
 
   /** Whether `cost` more bytes fit. A cost of 0 always does. @param nowMs monotonic; it may lag */
   fits(cost: number, nowMs: number): boolean {
-    if (cost === 0 || this.#limitBytes <= 0) return true;
+    if (cost === 0 || this.#limits.quotaBytes <= 0) return true;
     // A refusal raises an alarm, so it must not rest on the size from before a defragmentation.
-    if (nowMs - this.#measuredMs > SIZE_MAX_AGE_MS || this.#lastSize + cost >= this.#limitBytes) {
+    if (nowMs - this.#measuredMs > SIZE_MAX_AGE_MS || this.#lastSize + cost >= this.#limits.quotaBytes) {
       this.#measuredMs = nowMs;
       this.#lastSize = this.#sizeBytes();
     }
-    return this.#lastSize + cost < this.#limitBytes;
+    return this.#lastSize + cost < this.#limits.quotaBytes;
   }
 
   /** Whether the database is full after a write of `cost`, which a new measurement already includes. */
   isFullAfter(cost: number, nowMs: number): boolean {
-    return !this.fits(cost, nowMs) && this.#lastSize >= this.#limitBytes;
+    return !this.fits(cost, nowMs) && this.#lastSize >= this.#limits.quotaBytes;
   }
 }

@@ -1,4 +1,5 @@
 /** The parts of the state that log entries change. */
+
 import type { Store } from '@quorate/mvcc';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
@@ -9,6 +10,7 @@ import type { Members } from '../membership/members.ts';
 import type { Alarms } from './alarms.ts';
 import type { Move } from './move.ts';
 import type { StateHash } from './state-hash.ts';
+import type { StoredSettings } from './stored-settings.ts';
 
 export interface ReplicatedState {
   readonly store: Store;
@@ -24,6 +26,7 @@ export interface ReplicatedState {
 export interface OperationState extends ReplicatedState {
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
+  readonly settings: StoredSettings;
   readonly move: Move;
   readonly failpoint: Failpoint;
 }

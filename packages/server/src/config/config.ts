@@ -8,6 +8,7 @@ import { adviceOn } from './advice.ts';
 import { type AuthConfig, authConfig } from './auth.ts';
 import { type BackupConfig, backupConfig } from './backup.ts';
 import { type ClusterConfig, clusterConfig } from './cluster.ts';
+import { DEFAULT_SLOW_REQUEST_MS } from './cluster-settings.ts';
 import type { AutoSpacePolicy } from './compaction.ts';
 import { type CompactionPolicy, parseCompaction } from './compaction.ts';
 import { readMemoryLimitBytes } from './control-groups.ts';
@@ -108,7 +109,6 @@ const DEFAULT_CATCH_UP_ENTRIES = 5_000;
 /** Less than the five log files of 64 MB that etcd keeps, so a disk that is sized for etcd will do. */
 const MAX_CATCH_UP_BYTES = 256 * 1024 * 1024;
 const DEFAULT_WATCH_PROGRESS_MS = 10 * 60_000;
-const DEFAULT_SLOW_REQUEST_MS = 300;
 const MAX_TRANSPORT_THREADS = 64;
 const MAX_ELECTION_MS = 50_000;
 const MIN_WATCH_PROGRESS_MS = 100;

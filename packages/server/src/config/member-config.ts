@@ -87,7 +87,7 @@ export interface MemberLimits {
   readonly maxTxnOps: number;
   /** The memory that the records of one response, or one delete, may take. */
   readonly maxCallBytes: number;
-  /** 0 or less means no quota. */
+  /** 0 or less means no quota. It changes with the cluster's setting. */
   readonly quotaBytes: number;
   /** How long a proposal or a read confirmation may take (sem-010). */
   readonly requestTimeoutMs: number;

@@ -1,11 +1,14 @@
 /** The output of `quorate config print`: every flag, where its value comes from, and the value in force. */
 
+import { AUDIT_FILE } from '../data-folder/data-folder.ts';
+import { readSettingsCopy } from '../data-folder/settings-copy.ts';
 import { isSecretName, REDACTED, redactUrls } from '../logging/redact.ts';
+import { describeSettings, ownSettings, valueInForce } from './cluster-settings.ts';
 import type { ServerConfig } from './config.ts';
 import { FEATURE_GATES, type GateName } from './feature-gates.ts';
 import { FLAGS, type Flag, type FlagName } from './flags.ts';
 import { effectiveQuotaBytes } from './member-config.ts';
-import type { FlagValue, Settings } from './settings.ts';
+import { type FlagValue, formatDuration, type Settings } from './settings.ts';
 import { planThreads, thisMachine } from './thread-plan.ts';
 
 /** @param sourceOf names the origin of a flag that was given */
@@ -15,12 +18,16 @@ export function printConfig(
   sourceOf: (flag: Flag) => string,
 ): string {
   const effective = effectiveValues(config);
+  const overridden = overriddenValues(config);
   const rows = FLAGS.filter(({ group }) => group !== 'command').map((flag) => {
     const name = flag.name as FlagName;
+    const source = settings.isGiven(name) ? sourceOf(flag) : 'default';
+    if (name in overridden)
+      return [name, `cluster (over ${source})`, formatValue(flag, overridden[name]!)] as const;
     const given = formatValue(flag, settings.value(name));
     const value = formatValue(flag, effective[name] ?? settings.value(name));
     const note = flag.support === 'ignored' ? ' (no effect)' : value === given ? '' : ' (derived)';
-    return [name, (settings.isGiven(name) ? sourceOf(flag) : 'default') + note, redact(name, value)] as const;
+    return [name, source + note, redact(name, value)] as const;
   });
   const width = (column: 0 | 1) => Math.max(...rows.map((row) => row[column].length)) + 2;
   const [nameWidth, sourceWidth] = [width(0), width(1)];
@@ -61,15 +68,30 @@ function effectiveValues(config: ServerConfig): Partial<Record<FlagName, FlagVal
   };
 }
 
-const UNITS_MS = { h: 3_600_000, m: 60_000, s: 1000 };
+/** The flags that settings of the cluster override, with the values that they give them. */
+function overriddenValues(config: ServerConfig): Partial<Record<FlagName, FlagValue>> {
+  const cluster = readSettingsCopy(config.dataDir);
+  const own = ownSettings(config);
+  const values: Partial<Record<FlagName, FlagValue>> = {};
+  for (const { name, value, source } of describeSettings(own, cluster)) {
+    if (source !== 'cluster') continue;
+    if (name === 'auto-compaction-retention') {
+      values['auto-compaction-mode'] = value.endsWith('rev') ? 'revision' : 'periodic';
+      values[name] = value.replace(/rev$/, '');
+    } else if (name !== 'audit-log') values[name] = valueInForce(name, own[name], cluster);
+    else if (value !== 'off') {
+      values['audit-log-reads'] = value === 'all';
+      if (config.audit === null) values['audit-log-file'] = `${config.dataDir}/${AUDIT_FILE}`;
+    }
+  }
+  return values;
+}
 
 /** In the syntax of the command line. */
 function formatValue(flag: Flag, value: FlagValue): string {
   if (typeof value === 'object')
     return value.map((item) => (typeof item === 'string' ? item : item.text)).join();
-  if (flag.kind !== 'duration' || typeof value !== 'number') return String(value);
-  const [unit, unitMs] = Object.entries(UNITS_MS).find(([, ms]) => value % ms === 0) ?? ['ms', 1];
-  return value === 0 ? '0s' : `${value / unitMs}${unit}`;
+  return flag.kind === 'duration' && typeof value === 'number' ? formatDuration(value) : String(value);
 }
 
 function redact(name: FlagName, value: string): string {

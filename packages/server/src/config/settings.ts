@@ -95,3 +95,11 @@ export class Settings {
 export function sameValue(a: FlagValue, b: FlagValue): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
+
+const UNITS_MS = { h: 3_600_000, m: 60_000, s: 1000 };
+
+/** In the syntax of the command line. */
+export function formatDuration(durationMs: number): string {
+  const [unit, unitMs] = Object.entries(UNITS_MS).find(([, ms]) => durationMs % ms === 0) ?? ['ms', 1];
+  return durationMs === 0 ? '0s' : `${durationMs / unitMs}${unit}`;
+}

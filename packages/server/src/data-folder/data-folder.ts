@@ -13,6 +13,8 @@
  *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
  *       reserve       room for deletes on a full disk (`../node/disk-reserve.ts`); also in a --wal-dir of its
  *                     own
+ *       audit.log     the audit log, if the cluster asks for one and no flag names its file
+ *       settings.json a copy of the cluster's settings (`settings-copy.ts`)
  *       restoring     present while a restore is incomplete
  *       forced        present while `--force-new-cluster` is set and has been used
  *       claimed-by-*  refuses a start (`../cluster/claims.ts`)
@@ -30,6 +32,7 @@ export const RESTORE_TAG = /^restore-([0-9a-f]{1,16})-[0-9a-f]{16}$/;
 export const ETCD_GUARD_FILE = 'member';
 export const SPOOL_FOLDER = 'backup-spool';
 export const RESERVE_FILE = 'reserve';
+export const AUDIT_FILE = 'audit.log';
 export const STORE_FOLDER = 'store';
 
 /**

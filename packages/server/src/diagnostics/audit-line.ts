@@ -21,6 +21,7 @@ type Fields = Record<string, unknown>;
 
 const LOGIN = services['etcdserverpb.Auth'].Authenticate.path;
 const TXN = services['etcdserverpb.KV'].Txn.path;
+const SETTING_SET = services['quoratepb.Quorate'].SettingSet;
 const LEASE_GRANT = services['etcdserverpb.Lease'].LeaseGrant;
 const DENIALS: ReadonlySet<ErrorCode | undefined> = new Set<ErrorCode>([
   'PERMISSION_DENIED',
@@ -59,6 +60,8 @@ export function subjectOf({ path, request, access }: BegunCall): Fields {
   try {
     const decoded = request && REQUEST_CODECS.get(path)?.decode(request);
     const fields = decoded ? (shown(decoded) as Fields) : {};
+    // Elsewhere, a field of this name holds a client's data.
+    if (decoded && path === SETTING_SET.path) fields.value = shown((decoded as { value: string }).value);
     if (Object.keys(fields).length > 0) subject.request = fields;
   } catch {
     // The line has the error with which the call has failed.

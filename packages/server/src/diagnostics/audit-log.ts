@@ -24,7 +24,8 @@ const CLOSE_TIMEOUT_MS = 2_000;
 const BYTES_PER_CHARACTER = 3;
 
 export class AuditLog implements CallObserver {
-  readonly seesReads: boolean;
+  /** After a change, the log must be added to the observers anew. */
+  seesReads: boolean;
   /** The lines that are missing, since the start. */
   lostTotal = 0;
   readonly #member: AuditedMember;

@@ -1,12 +1,16 @@
 /** Starts what watches a running member on behalf of its operator. None of it affects what clients see. */
 
+import { resolve } from 'node:path';
+import { ownSettings, type SettingName, valueInForce } from '../config/cluster-settings.ts';
 import type { ServerConfig } from '../config/config.ts';
 import { FEATURE_GATES, type GateName } from '../config/feature-gates.ts';
+import { AUDIT_FILE } from '../data-folder/data-folder.ts';
 import type { MeasuredMember } from '../member/views.ts';
 import type { Services } from '../services/services.ts';
 import type { MetricsSource } from '../telemetry/metrics-source.ts';
 import { AuditLog } from './audit-log.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
+import { appenderTo, openAuditFile } from './node/audit-file.ts';
 import { RequestMonitor } from './request-monitor.ts';
 
 export interface Diagnostics extends MetricsSource {
@@ -20,9 +24,13 @@ export async function startDiagnostics(
   { handlers, calls }: Pick<Services, 'handlers' | 'calls'>,
   config: ServerConfig,
 ): Promise<Diagnostics> {
-  const append = config.audit && (await import('./node/audit-file.ts')).openAuditFile(config.audit.file);
-  const audit = append && new AuditLog(member, append, config.audit!.withReads);
-  if (audit !== null) calls.add(audit);
+  const audit = new AuditLog(
+    member,
+    config.audit === null
+      ? appenderTo(resolve(config.dataDir, AUDIT_FILE))
+      : openAuditFile(config.audit.file),
+    false,
+  );
   const traces =
     config.tracing && (await import('./node/trace-export.ts')).startTraceExport(config.tracing, member.env);
   const requests = new RequestMonitor(
@@ -32,18 +40,30 @@ export async function startDiagnostics(
     traces?.tracing ?? null,
     (call) => calls.userOf(call),
   );
+  const own = ownSettings(config);
+  let endAudit = (): void => {};
+  const followSettings = (): void => {
+    const inForce = <Name extends SettingName>(name: Name) =>
+      valueInForce(name, own[name], member.settings.all);
+    requests.slowMs = inForce('warning-unary-request-duration');
+    endAudit();
+    audit.seesReads = inForce('audit-log') === 'all';
+    if (inForce('audit-log') !== 'off') endAudit = calls.add(audit);
+  };
+  followSettings();
+  member.settings.changed.add(followSettings);
   const cluster = new ClusterMonitor(member);
   return {
     requests,
     stopped: member.stopped.then(async () => {
       cluster.stop();
-      await Promise.all([traces?.close(), audit?.close()]);
+      await Promise.all([traces?.close(), audit.close()]);
     }),
     collect(sink) {
       requests.collect(sink);
       cluster.collect(sink);
       traces?.collect(sink);
-      sink.value('quorate_audit_lines_lost_total', audit?.lostTotal ?? 0);
+      sink.value('quorate_audit_lines_lost_total', audit.lostTotal);
       for (const [name, { stage }] of Object.entries(FEATURE_GATES)) {
         const isEnabled = config.featureGates.has(name as GateName);
         sink.value('etcd_server_feature_enabled', Number(isEnabled), { name, stage });

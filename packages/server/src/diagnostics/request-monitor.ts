@@ -42,8 +42,9 @@ class ListData {
 export class RequestMonitor implements MetricsSource {
   /** The given handlers, wrapped so that each call is linked to the proposal or read that it starts. */
   readonly handlers: HandlerTable;
+  /** Calls that take longer are logged. */
+  slowMs: number;
   readonly #member: MonitoredMember;
-  readonly #slowMs: number;
   readonly #tracing: Tracing | null;
   readonly #userOf: (call: CallContext) => string;
   readonly #log: ThrottledLog;
@@ -64,7 +65,7 @@ export class RequestMonitor implements MetricsSource {
   ) {
     this.#userOf = userOf;
     this.#member = member;
-    this.#slowMs = slowMs;
+    this.slowMs = slowMs;
     this.#tracing = tracing;
     this.#log = new ThrottledLog(member.env, LOG_INTERVAL_MS);
     this.handlers = new Map([...handlers].map(([path, handler]) => [path, this.#wrap(path, handler)]));
@@ -94,7 +95,7 @@ export class RequestMonitor implements MetricsSource {
     const data = (call.observerData ?? null) as ListData | Timeline | null;
     const timeline = data instanceof ListData ? data.timeline : data;
     if (method !== undefined) this.#observe(method, status === Status.OK, elapsedMs, timeline);
-    const isSlow = method !== undefined && elapsedMs > this.#slowMs;
+    const isSlow = method !== undefined && elapsedMs > this.slowMs;
     const isTraced = this.#tracing?.samples(call, isSlow) ?? false;
     if (!isSlow && !isTraced) return;
 

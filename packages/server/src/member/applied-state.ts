@@ -7,6 +7,7 @@ import type { EventBatch, Store } from '@quorate/mvcc';
 import type { SnapshotMeta } from '@quorate/raft';
 import type { Alarm } from '../apply/alarms.ts';
 import type { Move } from '../apply/move.ts';
+import type { StoredSettings } from '../apply/stored-settings.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { Listeners } from '../concurrency/listeners.ts';
 import type { Lessor } from '../lease/lessor.ts';
@@ -24,6 +25,7 @@ export class AppliedState {
   readonly auth: AuthStore;
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
+  readonly settings: StoredSettings;
   readonly move: Move;
 
   protected readonly confs: ConfHistory;
@@ -47,6 +49,7 @@ export class AppliedState {
     this.auth = state.auth;
     this.quotas = resources.applier.quotas;
     this.userLimits = resources.applier.userLimits;
+    this.settings = resources.applier.settings;
     this.move = resources.applier.move;
     this.#state = state;
     this.confs = new ConfHistory(store.appliedIndex, members.conf);
@@ -146,6 +149,7 @@ export class AppliedState {
     this.auth.reload();
     this.quotas.reload();
     this.userLimits.reload();
+    this.settings.reload();
     this.move.reload();
     stateHash.reload(this.store);
     this.confs.restart(index, members.conf ?? conf);

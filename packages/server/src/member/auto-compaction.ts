@@ -10,12 +10,13 @@
  *     compacted   |                      r0                    r9    (an hour before the sample at 1:54)
  *
  * Only the leader compacts (sem-080), but every member samples so that a new leader can continue at once. A
- * failed compaction is retried at the next interval.
+ * failed compaction is retried at the next interval. A retention that the operator has just set acts at once.
  */
 
 import type { CompactionPolicy } from '../config/compaction.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import { DomainError } from '../errors.ts';
+import { findRevision } from './revision-at.ts';
 
 export type CompactionMember = Pick<
   ActingHost,
@@ -32,15 +33,17 @@ const HOUR_MS = 3_600_000;
 const SAMPLES_PER_PERIOD = 10;
 const REVISION_INTERVAL_MS = 5 * 60_000;
 
+/** @param isNew whether the policy has changed while the member runs */
 export function startAutoCompaction(
   member: CompactionMember,
   policy: CompactionPolicy | null,
+  isNew = false,
 ): AutoCompaction {
   if (policy === null) return { stop() {} };
   const { env, store } = member;
   const schedule: Schedule =
     policy.mode === 'periodic'
-      ? periodicSchedule(member, policy.periodMs)
+      ? periodicSchedule(member, policy.periodMs, isNew)
       : {
           intervalMs: REVISION_INTERVAL_MS,
           next: () => store.gaps.before(store.revision, policy.retainedRevisions),
@@ -61,7 +64,7 @@ export function startAutoCompaction(
     }
     timer = env.setTimer(schedule.intervalMs, tick);
   };
-  let timer = env.setTimer(schedule.intervalMs, tick);
+  let timer = env.setTimer(isNew ? 0 : schedule.intervalMs, tick);
   return { stop: () => timer.cancel() };
 }
 
@@ -72,11 +75,12 @@ interface Schedule {
   onCompacted?(): void;
 }
 
-function periodicSchedule({ env, store }: CompactionMember, periodMs: number): Schedule {
+function periodicSchedule({ env, store }: CompactionMember, periodMs: number, isNew: boolean): Schedule {
   const repeatMs = Math.min(periodMs, HOUR_MS);
   const intervalMs = repeatMs / SAMPLES_PER_PERIOD;
   const samples = [store.revision];
-  let dueMs = env.monotonicMs() + periodMs;
+  const sampledMs = env.monotonicMs() + periodMs;
+  let dueMs = isNew ? 0 : sampledMs;
   return {
     intervalMs,
     next() {
@@ -84,12 +88,25 @@ function periodicSchedule({ env, store }: CompactionMember, periodMs: number): S
       samples.push(store.revision);
       if (samples.length > Math.floor(periodMs / intervalMs) + 1) samples.shift();
       // A timer may fire a fraction of a millisecond early, which must not cost a whole interval.
-      return env.monotonicMs() >= dueMs - 1 ? oldest : 0;
+      const nowMs = env.monotonicMs() + 1;
+      if (nowMs < dueMs) return 0;
+      return nowMs >= sampledMs ? oldest : stampedRevision(store, env.wallMs() - periodMs);
     },
     onCompacted() {
       dueMs = env.monotonicMs() + repeatMs;
     },
   };
+}
+
+/** Stands in for the samples until they reach back a whole period. @returns 0 if there is nothing to drop */
+function stampedRevision(store: CompactionMember['store'], timeMs: number): number {
+  try {
+    const { revision } = findRevision(store, timeMs);
+    return revision > Math.max(1, store.compactRevision) ? revision : 0;
+  } catch (error) {
+    if (error instanceof DomainError) return 0;
+    throw error;
+  }
 }
 
 /** @param done gets true on success, or if the revision was already compacted */

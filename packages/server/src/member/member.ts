@@ -53,6 +53,7 @@ import { STEP_HINTS, type Timeline } from '../telemetry/timeline.ts';
 import type { Network, Presence } from '../transport/network.ts';
 import type { ActivityMetrics } from './activity-metrics.ts';
 import { AppliedState } from './applied-state.ts';
+import { withClusterQuota } from './cluster-quota.ts';
 import { MemberLifecycle } from './lifecycle.ts';
 import { raftConfigOf } from './raft-config.ts';
 import { Requests } from './requests.ts';
@@ -112,7 +113,7 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
     const { identity, wal, hardState, state, network } = resources;
     const { store, members } = state;
     this.config = config;
-    this.limits = limitsOf(config);
+    this.limits = withClusterQuota(limitsOf(config), this.settings);
     this.memory = openAccounts(env, config);
     this.clusterId = identity.clusterId;
     this.env = env;

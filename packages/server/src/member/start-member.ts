@@ -121,6 +121,7 @@ export async function startMember(
     const stateHash = new StateHash();
     const commitSeconds = new Histogram(exponentialBuckets(0.001, 2, 14));
     const activity = new ActivityMetrics();
+    let limits = limitsOf(config);
     const store = factories.openStore({
       storage: world.inThread?.backend
         ? { backend: world.inThread.backend }
@@ -145,7 +146,7 @@ export async function startMember(
       memoryBytes: config.memoryBytes,
       mayGrow: (fileBytes, addedBytes) =>
         hasSpareRoom(
-          limitsOf(config).quotaBytes,
+          limits.quotaBytes,
           world.freeDiskBytes?.(folder.storeDirectory) ?? null,
           fileBytes,
           addedBytes,
@@ -215,6 +216,7 @@ export async function startMember(
       abandoned,
       createNode: factories.createNode,
     });
+    limits = member.limits;
     walFailed.add((error) => member.abort(error));
     removed.add((by) => member.removedBy(by));
     env.log.log('info', 'starting member', {

@@ -6,6 +6,7 @@ import type { EventBatch } from '@quorate/mvcc';
 import type { Entry } from '@quorate/raft';
 import type { Move } from '../apply/move.ts';
 import type { Operation } from '../apply/operations.ts';
+import type { StoredSettings } from '../apply/stored-settings.ts';
 import type { ClusterAdmin } from '../cluster/admin.ts';
 import type { Accounts } from '../config/accounts.ts';
 import type { ActingHost, ConsensusHost, MemberStatus } from '../consensus/host.ts';
@@ -30,6 +31,7 @@ export interface ServedMember
   readonly memory: Accounts;
   readonly lessor: Lessor;
   readonly userLimits: UserLimits;
+  readonly settings: StoredSettings;
   readonly move: Pick<Move, 'isFollowing' | 'state'>;
   readonly throttle: Throttle;
   /** Membership changes, leadership transfer and downgrades. */

@@ -48,7 +48,7 @@ export class WriteAdmission {
     this.#lifecycle = lifecycle;
     this.#reserve = reserve;
     this.#warning = new FullWarning(member);
-    this.#quota = new SpaceQuota(limits.quotaBytes, () => store.sizes().totalBytes);
+    this.#quota = new SpaceQuota(limits, () => store.sizes().totalBytes);
     this.#maxPendingBytes = memory.proposals.maxBytes;
     // Only the large writes of clients have reservations, and so owners.
     memory.proposals.include(() => Math.max(0, proposals.bytes - memory.proposals.reservedBytes));

@@ -2,9 +2,10 @@
 
 import type { Handler, HandlerTable } from '@quorate/grpc-server';
 import type { WatchStats } from '@quorate/mvcc';
-import type { OwnStatus } from '@quorate/proto';
+import type { OwnStatus, Warning } from '@quorate/proto';
 import { type PasswordHasher, Passwords } from '../auth/passwords.ts';
 import { DEFAULT_AUTH } from '../config/auth.ts';
+import { type LiveSettings, ownSettings } from '../config/cluster-settings.ts';
 import { MaintenanceMetrics } from '../member/maintenance-metrics.ts';
 import type { ServedMember } from '../member/views.ts';
 import { bcryptHasher } from '../node/bcrypt.ts';
@@ -33,6 +34,7 @@ import type { SnapshotFiles } from './maintenance/snapshot-files.ts';
 import { moveHandlers } from './move.ts';
 import { recipeHandlers } from './recipes/recipes.ts';
 import { reflectionHandlers } from './reflection/reflection.ts';
+import { settingHandlers } from './settings.ts';
 import { stateGuard } from './state-guard.ts';
 import type { Route } from './unary.ts';
 import { createWatchService } from './watch/watch.ts';
@@ -54,6 +56,10 @@ export interface ServiceOptions {
   readonly ownStatus?: () => OwnStatus;
   /** The metrics that the method Members can include, in Prometheus's text format. Default: none. */
   readonly readMetrics?: () => Promise<string>;
+  /** What is in force without settings of the cluster. Default: the member's quota, and the defaults. */
+  readonly ownSettings?: LiveSettings;
+  /** Default: there are none. */
+  readonly findWarnings?: () => Promise<readonly Warning[]>;
   /** Where snapshot downloads are staged. Without it, Maintenance.Snapshot is not served. */
   readonly snapshotFiles?: SnapshotFiles;
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
@@ -73,6 +79,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
   const tokens = options.tokens ?? new SimpleTokens(member, DEFAULT_AUTH.simpleTokenTtlMs);
   const { readMetrics = async () => '' } = options;
   const { ownStatus = () => ({ build: '', backup: '', ancestors: '' }) } = options;
+  const { findWarnings = async () => [] } = options;
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);
   const authenticator = new Authenticator(member, tokens, options.clientCertAuth ?? false);
   const header = new ResponseHeader(member.clusterId, member.memberId, member);
@@ -112,6 +119,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
         };
       }),
       ...limitHandlers(member, header),
+      ...settingHandlers(member, header, options.ownSettings ?? ownSettings(member.config), findWarnings),
       ...moveHandlers(member, header),
       ...lockHandlers(queue, header),
       ...recipeHandlers(member, header),

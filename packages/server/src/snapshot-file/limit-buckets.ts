@@ -1,8 +1,11 @@
 /**
- * Quotas and the limits of users in a snapshot file. They have buckets of their own, which etcd ignores but
- * keeps. A file may therefore come back from etcd with other keys and leases than those buckets describe.
+ * Quotas, the limits of users and the cluster's settings in a snapshot file. They have buckets of their own,
+ * which etcd ignores but keeps. A file may therefore come back from etcd with other keys and leases than
+ * those buckets describe.
  */
+
 import type { StoreBuilder, StoreSnapshot } from '@quorate/mvcc';
+import { SETTINGS_TABLE } from '../apply/stored-settings.ts';
 import { PrefixQuota, QUOTAS_TABLE } from '../limits/quota.ts';
 import { LEASE_OWNERS_TABLE, readBounds, USER_LIMITS_TABLE } from '../limits/user-limits.ts';
 import { Bucket, decodeCounter, encodeUint64, type Row } from './schema.ts';
@@ -21,7 +24,7 @@ export function limitBuckets(snapshot: StoreSnapshot): { name: string; rows: Ite
     if (name === QUOTAS_TABLE) yield { key: REVISION_KEY, value: encodeUint64(snapshot.revision) };
     yield* snapshot.metaRows(name);
   }
-  return [QUOTAS_TABLE, USER_LIMITS_TABLE, LEASE_OWNERS_TABLE]
+  return [QUOTAS_TABLE, USER_LIMITS_TABLE, LEASE_OWNERS_TABLE, SETTINGS_TABLE]
     .filter((name) => snapshot.metaTables.includes(name))
     .map((name) => ({ name, rows: rowsOf(name) }));
 }
@@ -45,6 +48,8 @@ export function copyLimits(file: Buckets, builder: StoreBuilder, revision: numbe
     readBounds(value);
     builder.putMeta(USER_LIMITS_TABLE, key, value);
   }
+  for (const { key, value } of file.bucket(SETTINGS_TABLE)?.entries() ?? [])
+    builder.putMeta(SETTINGS_TABLE, key, value);
   for (const { key, value } of file.bucket(LEASE_OWNERS_TABLE)?.entries() ?? [])
     if (file.bucket(Bucket.lease)?.get(key)) builder.putMeta(LEASE_OWNERS_TABLE, key, value);
 }

@@ -20,6 +20,11 @@ export function openAuditFile(given: string): Append {
   } catch (error) {
     throw new ConfigError(`--audit-log-file: ${(error as Error).message}`);
   }
+  return appenderTo(path);
+}
+
+/** It opens nothing before the first write. */
+export function appenderTo(path: string): Append {
   return async (text) => {
     await using file = await open(path, FLAGS, MODE);
     const { size } = await file.stat();

@@ -1,5 +1,5 @@
 /** The versions of a key, and the revision at a time. Both come from the stamps that records carry. */
-import type { Callback, Cancellable, RevisionAnnotation, Store } from '@quorate/mvcc';
+import type { Callback, Cancellable, Store } from '@quorate/mvcc';
 import type {
   HistoryRequest,
   HistoryResponse,
@@ -7,16 +7,13 @@ import type {
   RevisionAtRequest,
   RevisionAtResponse,
 } from '@quorate/proto';
-import { readTime } from '../../apply/stamp.ts';
-import { DomainError } from '../../errors.ts';
+import { findRevision } from '../../member/revision-at.ts';
 import type { ResponseHeader } from '../header.ts';
 import { bounded } from './bounds.ts';
 
 const PAGE_BYTES = 1 << 20;
 /** A page, and the response that is made of it. */
 export const HISTORY_BYTES: number = 2 * PAGE_BYTES;
-/** That of the first write to a store. */
-const FIRST_REVISION = 2;
 
 export function readHistory(
   store: Store,
@@ -59,27 +56,4 @@ export function revisionAt(
     return;
   }
   done(null, { header: header.encode(store.revision), ...found });
-}
-
-/**
- * A binary search. Revisions without a stamp are taken to be older than all others, and are never the answer.
- * @throws DomainError TIME_UNKNOWN
- */
-function findRevision(store: Store, timeMs: number): { revision: number; timeMs: number } {
-  let last: RevisionAnnotation | null = null;
-  for (let low = Math.max(1, store.compactRevision), high = store.revision; low <= high;) {
-    const middle = low + Math.floor((high - low) / 2);
-    const next = store.annotationFrom(middle);
-    if (next === null || (next.annotation.length > 0 && readTime(next.annotation, 0) > timeMs))
-      high = middle - 1;
-    else {
-      last = next;
-      low = next.revision + 1;
-    }
-  }
-  if (last !== null && last.annotation.length > 0)
-    return { revision: last.revision, timeMs: readTime(last.annotation, 0) };
-  const isWhole = store.revision < FIRST_REVISION || store.annotationFrom(1)?.revision === FIRST_REVISION;
-  if (last === null && isWhole && store.compactRevision < FIRST_REVISION) return { revision: 1, timeMs: 0 };
-  throw new DomainError('TIME_UNKNOWN');
 }

@@ -1,0 +1,53 @@
+/** Lets the compactor and the copy in the data folder follow the cluster's settings. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Warning } from '@quorate/proto';
+import { valueInForce } from '../config/cluster-settings.ts';
+import type { ServerConfig } from '../config/config.ts';
+import { writeSettingsCopy } from '../data-folder/settings-copy.ts';
+import { HistoryForecast } from '../diagnostics/history-forecast.ts';
+import { backupRiskFinder } from '../diagnostics/node/backup-risks.ts';
+import { startAutoCompaction } from '../member/auto-compaction.ts';
+import type { Member } from '../member/member.ts';
+import type { World } from '../member/world.ts';
+
+/** It ends with the member. @returns what finds the warnings for the member's operator */
+export function followSettings(
+  member: Member,
+  config: ServerConfig,
+  { disk }: World,
+): () => Promise<Warning[]> {
+  const { settings } = member;
+  const retention = () => valueInForce('auto-compaction-retention', config.autoCompaction, settings.all);
+  let policy = retention();
+  let compaction = startAutoCompaction(member, policy);
+  let noted = new Map(settings.all);
+
+  function writeCopy(): void {
+    try {
+      writeSettingsCopy(disk, config.dataDir, settings.all);
+    } catch (error) {
+      member.log('warn', '`config print` will not show the settings of the cluster', { error });
+    }
+  }
+
+  writeCopy();
+  if (noted.size > 0) member.log('info', 'settings of the cluster are in force', Object.fromEntries(noted));
+  settings.changed.add(() => {
+    if (isDeepStrictEqual(noted, settings.all)) return;
+    noted = new Map(settings.all);
+    member.log('info', 'the settings of the cluster changed', Object.fromEntries(noted));
+    writeCopy();
+    if (isDeepStrictEqual(policy, retention())) return;
+    policy = retention();
+    compaction.stop();
+    compaction = startAutoCompaction(member, policy, true);
+  });
+
+  const forecast = new HistoryForecast(member, () => policy !== null);
+  const findBackupRisks = backupRiskFinder(config);
+  void member.stopped.then(() => {
+    compaction.stop();
+    forecast.stop();
+  });
+  return async () => [forecast.warning ?? [], await findBackupRisks()].flat();
+}
