@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { run } from '@quorate/ctl';
+import { services } from '@quorate/proto';
 import { loadConfig } from '@quorate/server';
 import { freePorts } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -47,7 +48,9 @@ async function fill({ kv }) {
 test('raising the quota ends the alarm, and lowering it refuses writes again', async () => {
   const { client, ctl } = await start({ 'quota-backend-bytes': 2 ** 21, 'auto-disarm': false });
   await expect(fill(client)).rejects.toThrow(/space exceeded.*settings set auto-compaction-retention/);
-  expect((await ctl('settings', 'set', 'quota-backend-bytes', '1GiB')).output).toMatch(/1GiB\W+cluster\W+2MiB/);
+  expect((await ctl('settings', 'set', 'quota-backend-bytes', '1GiB')).output).toMatch(
+    /1GiB\W+cluster\W+2MiB/,
+  );
   await client.kv.put('key', VALUE.repeat(10));
   expect((await client.maintenance.status()).dbSizeQuotaBytes).toBe(2 ** 30);
   expect(await client.settings.unset('quota-backend-bytes')).toMatchObject({
@@ -63,7 +66,7 @@ test('a member that joins follows the settings, and `config print` says that the
   const a = await start(peer('a', first));
   await a.client.settings.set('audit-log', 'writes');
   await a.client.settings.set('quota-backend-bytes', '3GiB');
-  await a.client.cluster.addMember([second]);
+  await a.client.call(services['etcdserverpb.Cluster'].MemberAdd, { peerURLs: [second] }, 'write');
   const dataDir = join(scratch(), 'data');
   await using b = await startQuorate({
     dataDir,

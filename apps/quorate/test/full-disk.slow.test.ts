@@ -2,8 +2,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { prefix } from '@quorate/client';
+import { mountTmpfs, smallDiskSkipReason } from '@quorate/testing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { mountTmpfs, smallDiskSkipReason } from '../../../packages/testing/src/nemesis/small-disk.ts';
 import { startQuorate } from '../src/index.ts';
 
 const WAIT = { timeout: 20_000 };

@@ -74,6 +74,7 @@ export {
 } from './model/etcd-model.ts';
 export { FAULTS } from './nemesis/faults.ts';
 export { type NemesisOptions, type NemesisReport, runNemesis } from './nemesis/run.ts';
+export { mountTmpfs, type SmallDisk, smallDiskSkipReason } from './nemesis/small-disk.ts';
 export { inWorld, type Verdict, type World, type WorldOptions } from './nemesis/world.ts';
 export { type CertificateOptions, TestCertificate } from './process/certificate.ts';
 export { boundCommand, spawnBound } from './process/child.ts';
