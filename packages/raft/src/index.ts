@@ -45,6 +45,7 @@ export {
 export { type DriverConfig, RaftDriver } from './driver/driver.ts';
 export { type Awaitable, isPromiseLike } from './driver/machine-queue.ts';
 export { MemoryDriverStorage } from './driver/memory.ts';
+export { ReadyLoop, type ReadyLoopHost } from './driver/ready-loop.ts';
 // Errors
 export { CodecError, ConfChangeError, InvariantError, ProtocolError } from './errors.ts';
 // Storage

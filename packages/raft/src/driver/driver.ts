@@ -12,8 +12,8 @@
 import { decodeConfChange } from '../confchange/codec.ts';
 import type { ConfChange } from '../confchange/types.ts';
 import type { RaftConfig } from '../config.ts';
-import { ConfChangeError, ProtocolError } from '../errors.ts';
-import { type Message, MessageType } from '../message.ts';
+import { ConfChangeError } from '../errors.ts';
+import type { Message } from '../message.ts';
 import { RawNode } from '../raw-node.ts';
 import type { Ready } from '../ready.ts';
 import type { ProposeResult, TransferResult } from '../results.ts';
@@ -29,6 +29,7 @@ import {
 import { GroupCommit } from './group-commit.ts';
 import { type Awaitable, after, MachineQueue } from './machine-queue.ts';
 import { PendingRequests } from './pending-requests.ts';
+import { ReadyLoop } from './ready-loop.ts';
 import { LocalSnapshots, newestSnapshot } from './snapshots.ts';
 import { idOf, TAG_BYTES, tag } from './tag.ts';
 
@@ -67,8 +68,8 @@ export class RaftDriver<Result> {
   /** Snapshots that the machine has yet to restore. It must not be read in the middle of that. */
   #unrestored = 0;
   #conf: ConfState;
-  #readyScheduled = false;
-  readonly #writes: GroupCommit<Ready>;
+  readonly #loop: ReadyLoop;
+  readonly #writes: GroupCommit;
   #stopped: DriverError | null = null;
 
   constructor(config: DriverConfig<Result>) {
@@ -79,13 +80,24 @@ export class RaftDriver<Result> {
     const snapshot = newestSnapshot(storage, node.id);
     this.#conf = snapshot?.meta.conf ?? storage.initialState().conf;
     this.#applied = snapshot?.meta.index ?? 0;
-    this.#writes = new GroupCommit(storage, (ready) => this.#onSaved(ready));
+    this.#writes = new GroupCommit(storage);
     this.#nonce = node.random(2 ** 32);
     const timeoutTicks = config.timeoutTicks ?? 50;
     this.#proposals = new PendingRequests(timeoutTicks);
     this.#changes = new PendingRequests(timeoutTicks);
     this.#reads = new PendingRequests(timeoutTicks);
     this.#node = new RawNode({ ...node, storage, applied: this.#applied, conf: this.#conf });
+    this.#loop = new ReadyLoop(this.#node, {
+      defer: (round) => void Promise.resolve().then(round),
+      send: (message) => config.transport.send(message),
+      sendSnapshot: (message) => config.transport.sendSnapshot(message),
+      save: (step, done) => void this.#writes.add(step, done),
+      apply: (entries) => this.#enqueue(entries),
+      install: (incoming) => this.#install(incoming, () => config.machine.restore(incoming.data)),
+      onReady: (ready) => this.#takeReads(ready),
+      onPersisted: () => this.#queue.add(() => this.#snapshots.keepIfLogged()),
+      onFailure: (error) => this.#fail(error),
+    });
     if (snapshot === null) return;
     // Called outside the queue, so that an exception reaches the caller.
     const restored = config.machine.restore(snapshot.data);
@@ -94,7 +106,7 @@ export class RaftDriver<Result> {
 
   /** Advances time by one tick (thesis §3.9). */
   tick(): void {
-    this.#invoke(() => {
+    this.#loop.run(() => {
       this.#node.tick();
       this.#proposals.tick();
       this.#changes.tick();
@@ -104,13 +116,7 @@ export class RaftDriver<Result> {
 
   /** Handles a message from a peer (thesis §3.3). Invalid messages are dropped. */
   receive(message: Message): void {
-    this.#invoke(() => {
-      try {
-        this.#node.step(message);
-      } catch (error) {
-        if (!(error instanceof ProtocolError)) throw error;
-      }
-    });
+    this.#loop.step(message);
   }
 
   /**
@@ -146,7 +152,7 @@ export class RaftDriver<Result> {
       const code = result.reason === 'no-leader' ? 'UNAVAILABLE' : 'OVERLOADED';
       return Promise.reject(new DriverError(code, `the read was dropped: ${result.reason}`));
     }
-    this.#scheduleReady();
+    this.#loop.schedule();
     return this.#reads.add(context);
   }
 
@@ -154,23 +160,23 @@ export class RaftDriver<Result> {
   transferLeadership(to: NodeId): TransferResult {
     if (this.#stopped !== null) return { accepted: false, reason: 'no-leader' };
     const result = this.#node.transferLeadership(to);
-    this.#scheduleReady();
+    this.#loop.schedule();
     return result;
   }
 
   /** Messages to `id` are being lost (thesis §10.2.1). */
   reportUnreachable(id: NodeId): void {
-    this.#invoke(() => this.#node.reportUnreachable(id));
+    this.#loop.run(() => this.#node.reportUnreachable(id));
   }
 
   /** Entries that storage reported as unavailable can be read now (thesis §5). */
   storageAvailable(): void {
-    this.#invoke(() => this.#node.storageAvailable());
+    this.#loop.run(() => this.#node.storageAvailable());
   }
 
   /** Starts an election now, if this node may (thesis §3.4). */
   campaign(): void {
-    this.#invoke(() => this.#node.campaign());
+    this.#loop.run(() => this.#node.campaign());
   }
 
   /** A copy of the node's state (thesis figure 3.1). */
@@ -190,23 +196,11 @@ export class RaftDriver<Result> {
     this.#end(new DriverError('STOPPED', 'the driver was stopped'));
   }
 
-  /** Calls into the node. An exception stops the driver instead of reaching the caller. */
-  #invoke(call: () => void): void {
-    if (this.#stopped !== null) return;
-    try {
-      call();
-    } catch (error) {
-      this.#fail(error);
-      return;
-    }
-    this.#scheduleReady();
-  }
-
   #submit<Value>(waiting: PendingRequests<Value>, offer: (id: bigint) => ProposeResult): Promise<Value> {
     if (this.#stopped !== null) return Promise.reject(this.#stopped);
     const id = this.#nextId();
     const result = offer(id);
-    this.#scheduleReady();
+    this.#loop.schedule();
     if (result.accepted) return waiting.add(id);
     return Promise.reject(new DriverError(codeOf(result.reason), `dropped: ${result.reason}`));
   }
@@ -217,56 +211,17 @@ export class RaftDriver<Result> {
     return (BigInt(this.#nonce) << 32n) | BigInt(this.#counter >>> 0);
   }
 
-  /** Schedules one round of `Ready` processing for everything that happens in this turn. */
-  #scheduleReady(): void {
-    if (this.#readyScheduled || this.#stopped !== null) return;
-    this.#readyScheduled = true;
-    void Promise.resolve().then(() => {
-      this.#readyScheduled = false;
-      try {
-        while (this.#stopped === null && this.#node.hasReady()) this.#perform(this.#node.ready());
-      } catch (error) {
-        this.#fail(error);
-      }
-    });
-  }
-
-  #perform(ready: Ready): void {
-    for (const message of ready.messages) this.#send(message);
-    if (this.#stopped !== null) return;
-    this.#writes.add(ready).catch((error: unknown) => this.#fail(error));
-    for (const entry of ready.committedEntries) this.#queue.add(() => this.#apply(entry));
-    if (this.#stopped !== null) return;
-    for (const read of ready.readStates) this.#confirmed.push(read);
-    for (const context of ready.droppedReads) {
+  #takeReads({ readStates, droppedReads }: Ready): void {
+    for (const read of readStates) this.#confirmed.push(read);
+    for (const context of droppedReads) {
       this.#reads.reject(context, new DriverError('UNAVAILABLE', 'leadership moved; read again'));
     }
-    const last = ready.committedEntries.at(-1);
-    if (last !== undefined) this.#queue.add(() => this.#appliedUpTo(last));
     this.#serveReads();
   }
 
-  #onSaved(ready: Ready): void {
-    if (this.#stopped !== null) return;
-    for (const message of ready.messagesAfterPersist) this.#send(message);
-    this.#node.persisted(ready.sequence);
-    const { snapshot } = ready;
-    if (snapshot !== null) this.#install(snapshot, () => this.#config.machine.restore(snapshot.data));
-    this.#queue.add(() => this.#snapshots.keepIfLogged());
-    this.#scheduleReady();
-  }
-
-  #send(message: Message): void {
-    if (message.type !== MessageType.snapshot) {
-      this.#config.transport.send(message);
-      return;
-    }
-    const report = (outcome: 'delivered' | 'failed') =>
-      this.#invoke(() => this.#node.reportSnapshot(message.to, outcome));
-    this.#config.transport.sendSnapshot(message).then(
-      () => report('delivered'),
-      () => report('failed'),
-    );
+  #enqueue(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#queue.add(() => this.#apply(entry));
+    this.#queue.add(() => this.#appliedUpTo(entries.at(-1)!));
   }
 
   #apply(entry: Entry): Awaitable<void> {
@@ -311,7 +266,7 @@ export class RaftDriver<Result> {
     this.#applied = index;
     this.#node.applied(index);
     this.#serveReads();
-    if (this.#node.hasReady()) this.#scheduleReady();
+    if (this.#node.hasReady()) this.#loop.schedule();
   }
 
   #serveReads(): void {
@@ -330,6 +285,7 @@ export class RaftDriver<Result> {
   #end(error: DriverError): void {
     if (this.#stopped !== null) return;
     this.#stopped = error;
+    this.#loop.stop();
     this.#writes.dropWaiting();
     this.#queue.stop();
     this.#proposals.rejectAll(error);

@@ -2,21 +2,22 @@
 import type { Entry } from '../types.ts';
 import type { DriverStorage, SaveStep } from './contracts.ts';
 
-export class GroupCommit<Step extends SaveStep> {
+interface WaitingStep extends SaveStep {
+  readonly done: (error: Error | null) => void;
+}
+
+export class GroupCommit {
   readonly #storage: DriverStorage;
-  readonly #onSaved: (step: Step) => void;
-  readonly #waiting: Step[] = [];
+  readonly #waiting: WaitingStep[] = [];
   #isSaving = false;
 
-  /** @param onSaved called for each step, in order */
-  constructor(storage: DriverStorage, onSaved: (step: Step) => void) {
+  constructor(storage: DriverStorage) {
     this.#storage = storage;
-    this.#onSaved = onSaved;
   }
 
-  /** Rejects if this call has begun a write, and it or a later one fails. Nothing is saved after that. */
-  async add(step: Step): Promise<void> {
-    this.#waiting.push(step);
+  /** @param done called in the order of the steps. After a failure, nothing more is saved. */
+  async add({ snapshot, entries, hardState, mustSync }: SaveStep, done: WaitingStep['done']): Promise<void> {
+    this.#waiting.push({ snapshot, entries, hardState, mustSync, done });
     if (this.#isSaving) return;
     this.#isSaving = true;
     // Lets the caller end its round first.
@@ -24,10 +25,14 @@ export class GroupCommit<Step extends SaveStep> {
     while (this.#waiting.length > 0) {
       const group = takeGroup(this.#waiting);
       const merged = mergeGroup(group);
-      if (merged.snapshot !== null || merged.entries.length > 0 || merged.hardState !== null) {
-        await this.#storage.save(merged);
+      try {
+        if (merged.snapshot !== null || merged.entries.length > 0 || merged.hardState !== null) {
+          await this.#storage.save(merged);
+        }
+      } catch (error) {
+        return group[0]!.done((error as Error | null) ?? new Error('a save has failed'));
       }
-      for (const saved of group) this.#onSaved(saved);
+      for (const saved of group) saved.done(null);
     }
     this.#isSaving = false;
   }
