@@ -433,6 +433,10 @@ importers:
       '@quorate/wal':
         specifier: workspace:^
         version: link:../wal
+    devDependencies:
+      prom-client:
+        specifier: ^15.1.3
+        version: 15.1.3
 
   packages/runtime: {}
 

@@ -88,7 +88,8 @@ beforeAll(() => {
     tarballs.set(name, tarball);
     execFileSync('tar', ['-xzf', tarball, '--strip-components=1', '-C', installed(name)]);
     // Each package sees only its declared dependencies and our other packages.
-    for (const needed of Object.keys(manifestOf(join(ROOT, folder)).dependencies ?? {})) {
+    const { dependencies, peerDependencies } = manifestOf(join(ROOT, folder));
+    for (const needed of Object.keys({ ...dependencies, ...peerDependencies })) {
       if (needed.startsWith('@quorate/')) continue;
       const link = join(installed(name), 'node_modules', needed);
       mkdirSync(dirname(link), { recursive: true });

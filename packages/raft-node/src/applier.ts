@@ -1,6 +1,6 @@
 /**
  * The only caller of the user's machine. It does one thing at a time: restoring a snapshot, serving reads,
- * taking a snapshot, or applying an entry. So each of them sees the state between two entries.
+ * taking a snapshot or a digest, or applying an entry. So each of them sees the state between two entries.
  */
 import {
   decodeConfChange,
@@ -11,6 +11,9 @@ import {
   type Snapshot,
 } from '@quorate/raft';
 import { type BatchHeader, commandsOf, headerOf } from './batch.ts';
+import { isCheck, versionOf } from './control.ts';
+import type { Digests } from './digests.ts';
+import { ApplyError } from './errors.ts';
 import { Ledger } from './ledger.ts';
 import { fromConfChange } from './membership.ts';
 import type { Settings } from './options.ts';
@@ -27,6 +30,9 @@ export interface ApplierHost {
   readonly proposals: Proposals;
   readonly reads: Reads;
   readonly snapshots: Snapshots;
+  readonly digests: Digests;
+  /** The index that was known to be committed at the start. */
+  readonly replayIndex: number;
   /** Aborted once the node stops. */
   readonly signal: AbortSignal;
   /** Runs work that stops the node if it fails, and that a stopping node waits for. */
@@ -47,9 +53,6 @@ export class Applier {
   #later: Entry[] = [];
   #isRunning = false;
   #sliceEndMs = 0;
-  #bytesSinceSnapshot = 0;
-  #isSnapshotWanted = false;
-  #isTakingSnapshot = false;
 
   constructor(host: ApplierHost, ledger: Ledger, storedIndex: number) {
     this.#host = host;
@@ -69,15 +72,6 @@ export class Applier {
     this.#later = [];
   }
 
-  requestSnapshot(): void {
-    this.#isSnapshotWanted = true;
-    this.wake();
-  }
-
-  get isTakingSnapshot(): boolean {
-    return this.#isTakingSnapshot;
-  }
-
   wake(): void {
     if (!this.#isRunning) this.#host.track(this.#run());
   }
@@ -92,11 +86,11 @@ export class Applier {
   }
 
   #startJob(): Promise<void> | null {
-    const { signal, reads } = this.#host;
+    const { signal, reads, snapshots } = this.#host;
     if (signal.aborted) return null;
     if (this.#incoming !== null) return this.#restore();
     if (reads.canServe(this.applied.index)) return reads.serve(this.applied.index);
-    if (this.#isSnapshotDue()) return this.#takeSnapshot();
+    if (snapshots.isDue && !this.#isMachineAhead) return this.#takeSnapshot();
     if (this.#next.length === 0) this.#next = this.#later.splice(0).reverse();
     const entry = this.#next.pop();
     return entry === undefined ? null : this.#apply(entry);
@@ -104,10 +98,11 @@ export class Applier {
 
   async #apply(entry: Entry): Promise<void> {
     const header = headerOf(entry);
-    if (header !== null && this.ledger.admit(header)) await this.#applyBatch(entry, header);
-    else if (header !== null) this.#host.proposals.onSkipped(header);
-    else if (entry.type === EntryType.confChange) this.#applyChange(entry);
-    this.#bytesSinceSnapshot += entry.data.length;
+    if (header === null) this.#applyChange(entry);
+    else if (this.ledger.admit(header)) await this.#applyBatch(entry, header);
+    else if (isCheck(header)) await this.#check(entry.index);
+    else this.#host.proposals.onSkipped(header);
+    this.#host.snapshots.appliedBytes += entry.data.length;
     this.#advanceTo(entry);
   }
 
@@ -119,9 +114,15 @@ export class Applier {
     for (let at = 0; at < commands.length; at++) {
       const index = ++this.ledger.commandIndex;
       if (index <= this.#storedIndex) continue;
-      let result = machine.apply(codec.decode(commands[at]!), { index });
-      if (isPromiseLike(result)) result = await result;
-      waiters?.[at]?.resolve(result);
+      let command: unknown = commands[at];
+      try {
+        command = codec.decode(commands[at]!);
+        let result = machine.apply(command, { index, version: this.ledger.machineVersion });
+        if (isPromiseLike(result)) result = await result;
+        waiters?.[at]?.resolve(result);
+      } catch (cause) {
+        throw new ApplyError(index, command, cause);
+      }
       if (env.monotonicMs() > this.#sliceEndMs) await this.#giveWay();
       if (signal.aborted) return;
     }
@@ -129,8 +130,32 @@ export class Applier {
   }
 
   #applyChange(entry: Entry): void {
-    const change = fromConfChange(decodeConfChange(entry.data));
-    if (this.ledger.change(change)) this.#host.raft.applyConfChange(entry);
+    const version = versionOf(entry);
+    if (version !== null) {
+      this.#checkVersion(version);
+      this.ledger.machineVersion = Math.max(this.ledger.machineVersion, version);
+    } else if (entry.type === EntryType.confChange) {
+      const change = fromConfChange(decodeConfChange(entry.data));
+      if (this.ledger.change(change)) this.#host.raft.applyConfChange(entry);
+    }
+  }
+
+  #checkVersion(agreed: number): void {
+    const { version } = this.#host.settings;
+    if (version >= agreed) return;
+    throw new Error(`the cluster has moved on to version ${agreed}, but this machine has version ${version}`);
+  }
+
+  async #check(index: number): Promise<void> {
+    const { digests, replayIndex } = this.#host;
+    // A digest at each old check would slow the start down. The node asks for a new check instead.
+    if (index <= replayIndex || this.#isMachineAhead) return;
+    await digests.take(index, this.ledger.position, this.ledger.membership);
+  }
+
+  /** Whether the machine has stored commands that the replay of the log has yet to reach. */
+  get #isMachineAhead(): boolean {
+    return this.ledger.commandIndex < this.#storedIndex;
   }
 
   async #restore(): Promise<void> {
@@ -140,33 +165,22 @@ export class Applier {
     const { meta, data } = this.#incoming!;
     this.#incoming = null;
     const { ledger, isStream } = Ledger.decode(data);
+    this.#checkVersion(ledger.machineVersion);
     if (this.#host.settings.machine.appliedIndex === undefined || ledger.commandIndex > this.#storedIndex) {
-      await this.#host.snapshots.restore(meta, ledger.commandIndex, isStream);
+      await this.#host.snapshots.restore(meta, ledger.position, isStream);
     }
     this.ledger = ledger;
-    this.#bytesSinceSnapshot = 0;
+    this.#host.snapshots.appliedBytes = 0;
+    this.#host.digests.onRestored();
     this.#host.proposals.onRestored(ledger);
     this.#advanceTo(meta);
   }
 
-  #isSnapshotDue(): boolean {
-    // A machine that is ahead of the log's replay would give the state of a later index.
-    if (this.#isTakingSnapshot || this.ledger.commandIndex < this.#storedIndex) return false;
-    const { settings, snapshots } = this.#host;
-    // A large state is written less often, so that snapshots never cost more than the log does.
-    const dueBytes = Math.max(settings.snapshotAfterBytes, snapshots.contentBytes);
-    return this.#isSnapshotWanted || this.#bytesSinceSnapshot >= dueBytes;
-  }
-
-  /** Resolves once the machine has been read. The snapshot is synced while entries are applied again. */
+  /** Resolves once the machine may change again. The snapshot is finished while entries are applied. */
   #takeSnapshot(): Promise<void> {
-    this.#isSnapshotWanted = false;
-    this.#isTakingSnapshot = true;
-    this.#bytesSinceSnapshot = 0;
     const read = Promise.withResolvers<void>();
     const meta = { ...this.applied, conf: this.ledger.membership.conf };
     const taken = this.#host.snapshots.take(meta, this.ledger, read.resolve).then(() => {
-      this.#isTakingSnapshot = false;
       this.#host.onApplied();
       this.wake();
     });

@@ -7,7 +7,9 @@
  */
 import { type Entry, EntryType, type NodeId } from '@quorate/raft';
 
+/** The first byte of a batch. `control.ts` has the entries that begin with another. */
 const VERSION = 1;
+const HIGHEST_KNOWN_MARK = 2;
 const HEADER_BYTES = 22;
 const LENGTH_BYTES = 4;
 
@@ -58,11 +60,12 @@ export function withHeader(batch: Buffer, header: BatchHeader): Buffer {
   return data;
 }
 
-/** Returns null for an entry that is no batch: a change of members, or a new leader's empty entry. */
+/** Returns null for an entry that is no batch: a change of members or version, or an empty one. */
 export function headerOf(entry: Entry): BatchHeader | null {
   if (entry.type !== EntryType.normal || entry.data.length === 0) return null;
   const data = asBuffer(entry.data);
-  if (data[0] !== VERSION) throw new Error(`entry ${entry.index} was written by a newer release`);
+  if (data[0]! > HIGHEST_KNOWN_MARK) throw new Error(`entry ${entry.index} was written by a newer release`);
+  if (data[0] !== VERSION) return null;
   return {
     isOldest: data[1] === 1,
     node: data.readBigUInt64BE(2),
@@ -72,7 +75,7 @@ export function headerOf(entry: Entry): BatchHeader | null {
 }
 
 /** The commands of a batch, as views of its data. */
-export function commandsOf(entry: Entry): Buffer[] {
+export function commandsOf(entry: Pick<Entry, 'data'>): Buffer[] {
   const data = asBuffer(entry.data);
   const commands: Buffer[] = [];
   for (let at = HEADER_BYTES; at < data.length;) {

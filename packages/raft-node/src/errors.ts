@@ -8,6 +8,12 @@ export type RaftNodeErrorCode =
   | 'INVALID'
   /** There was no outcome in time. The request may still take effect, at most once. */
   | 'TIMEOUT'
+  /** The request's signal was aborted. If the request had been sent, it may still take effect. */
+  | 'ABORTED'
+  /** The snapshot was not taken, because of `cause`. The node goes on, and tries again. */
+  | 'SNAPSHOT_FAILED'
+  /** The node has stopped because its machine's digest differs from a quorum's. */
+  | 'DIVERGED'
   /** The command was applied, but this node got its effect in a snapshot and never saw the result. */
   | 'RESULT_LOST'
   /** The node was stopped, or has failed with `cause`. A pending request may still take effect. */
@@ -25,4 +31,25 @@ export class RaftNodeError extends Error {
     super(message, options);
     this.code = code;
   }
+}
+
+/** The node has stopped because `apply`, or the codec's `decode`, threw `cause`. */
+export class ApplyError extends RaftNodeError {
+  /** The index of the command, as `apply` got it. */
+  readonly index: number;
+  /**
+   * The command, or its bytes if it could not be decoded. It may be private, so the message leaves it out.
+   */
+  readonly command: unknown;
+
+  constructor(index: number, command: unknown, cause: unknown) {
+    const hint = 'start the node with an `apply` that returns a result for this command';
+    super('STOPPED', `applying command ${index} has failed: ${messageOf(cause)}; ${hint}`, { cause });
+    this.index = index;
+    this.command = command;
+  }
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

@@ -1,9 +1,11 @@
 /**
  * The replicated state that the node keeps beside the user's machine: the members, the number of commands
- * applied, and the last batch of each node (thesis §6.3). It is part of every snapshot.
+ * applied, the machines' version, and the last batch of each node (thesis §6.3). It is part of every
+ * snapshot.
  */
 import type { NodeId } from '@quorate/raft';
 import type { BatchHeader } from './batch.ts';
+import type { Position } from './machine.ts';
 import { type Change, type MemberRecord, Membership, type Peer } from './membership.ts';
 
 interface Session {
@@ -15,16 +17,20 @@ interface Session {
 interface Stored {
   readonly version: number;
   readonly commandIndex: number;
+  readonly machineVersion?: number;
   readonly isStream: boolean;
   readonly members: readonly (Omit<MemberRecord, 'id'> & { id: string; session?: Session | undefined })[];
 }
 
-const VERSION = 1;
+/** A release that knows no versions of machines reads only the first format, and so refuses the second. */
+const Format = { plain: 1, versioned: 2 } as const;
 
 export class Ledger {
   membership: Membership;
   /** The index of the last command, as the machine sees it. */
   commandIndex = 0;
+  /** The version that all machines have reached. */
+  machineVersion = 0;
   readonly #sessions = new Map<NodeId, Session>();
 
   private constructor(records: readonly MemberRecord[]) {
@@ -36,12 +42,18 @@ export class Ledger {
   }
 
   static decode(data: Uint8Array): { ledger: Ledger; isStream: boolean } {
-    const { version, commandIndex, isStream, members } = JSON.parse(Buffer.from(data).toString()) as Stored;
-    if (version !== VERSION) throw new Error('the snapshot was written by a newer release');
+    const stored = JSON.parse(Buffer.from(data).toString()) as Stored;
+    const { version, commandIndex, machineVersion = 0, isStream, members } = stored;
+    if (version > Format.versioned) throw new Error('the snapshot was written by a newer release');
     const ledger = new Ledger(members.map(({ id, address, role }) => ({ id: BigInt(id), address, role })));
     ledger.commandIndex = commandIndex;
+    ledger.machineVersion = machineVersion;
     for (const { id, session } of members) if (session) ledger.#sessions.set(BigInt(id), session);
     return { ledger, isStream };
+  }
+
+  get position(): Position {
+    return { index: this.commandIndex, version: this.machineVersion };
   }
 
   /** @param isStream whether the machine gave its content as a stream, and so expects one back */
@@ -51,7 +63,9 @@ export class Ledger {
       id: String(record.id),
       session: this.#sessions.get(record.id),
     }));
-    const stored: Stored = { version: VERSION, commandIndex: this.commandIndex, isStream, members };
+    const { commandIndex, machineVersion } = this;
+    const version = machineVersion === 0 ? Format.plain : Format.versioned;
+    const stored: Stored = { version, commandIndex, machineVersion, isStream, members };
     return Buffer.from(JSON.stringify(stored));
   }
 

@@ -50,6 +50,11 @@ export class Membership {
     return { ...EMPTY_CONF, voters: idsOf('voter'), learners: idsOf('learner') };
   }
 
+  /** How many voters make a majority. */
+  get quorum(): number {
+    return Math.floor(this.members.filter(({ role }) => role === 'voter').length / 2) + 1;
+  }
+
   /** Why the change cannot be made, or null if it can. */
   objectionTo({ kind, id, address }: Change): string | null {
     const record = this.get(id);

@@ -7,6 +7,7 @@
  *
  * A node without a leader probes the members, and stops if one answers that it was removed. It does not stop
  * on applying its removal: the others may not have that on disk yet, and would need its vote after a crash.
+ * A recovered cluster gives the same answer to every node of the cluster that it replaces.
  */
 import {
   CodecError,
@@ -18,11 +19,13 @@ import {
 } from '@quorate/raft';
 import { asBuffer } from './batch.ts';
 import type { Membership } from './membership.ts';
+import type { ClusterSettings } from './options.ts';
+import { decodeReport, encodeReport, type Report } from './reports.ts';
 import type { Receiver, Transport } from './transport.ts';
 
 const VERSION = 1;
-/** The body is a raft message, nothing, or the removed node's id. */
-const Kind = { message: 1, probe: 2, removed: 3 } as const;
+/** The body is a raft message, nothing, the removed node's id, or a report. */
+const Kind = { message: 1, probe: 2, removed: 3, report: 4 } as const;
 const CLUSTER_AT = 2;
 const SENDER_AT = 18;
 const LENGTH_AT = 26;
@@ -31,15 +34,18 @@ const ADDRESS_AT = 28;
 const SHARED_BYTES = 2048;
 /** Anyone who can connect may cause a problem, so only this many are remembered. */
 const MAX_PROBLEMS = 32;
+/** A problem is over after this many packets without it. One would not do, since a link may work one way. */
+const SOUND_PACKETS = 3;
 
 export interface PeersHost {
   membership(): Membership;
   onMessage(message: Message): void;
   onSnapshot(message: Message, content: AsyncIterable<Uint8Array>): Promise<void>;
+  onReport(id: NodeId, report: Report): void;
   onUnreachable(id: NodeId): void;
   onRemoved(): void;
   /** Called when an address has a problem that it did not have before. */
-  onProblem(description: string): void;
+  warn(description: string): void;
 }
 
 interface Packet {
@@ -52,22 +58,24 @@ interface Packet {
 export class Peers implements Receiver {
   readonly #id: NodeId;
   readonly #cluster: Uint8Array;
+  readonly #replaced: Uint8Array | null;
   readonly #transport: Transport;
   readonly #host: PeersHost;
   /** The addresses that senders gave for themselves. */
   readonly #announced = new Map<NodeId, string>();
-  readonly #problems = new Map<string, string>();
+  readonly #problems = new Map<string, { readonly description: string; soundPackets: number }>();
 
-  constructor(id: NodeId, cluster: Uint8Array, transport: Transport, host: PeersHost) {
+  constructor({ id, cluster, replaced, transport }: ClusterSettings, host: PeersHost) {
     this.#id = id;
     this.#cluster = cluster;
+    this.#replaced = replaced;
     this.#transport = transport;
     this.#host = host;
   }
 
   /** What is wrong with the nodes that have not been heard from since. */
   get problems(): string[] {
-    return [...this.#problems.values()];
+    return Array.from(this.#problems.values(), ({ description }) => description);
   }
 
   send(message: Message): void {
@@ -91,9 +99,11 @@ export class Peers implements Receiver {
   }
 
   probe(): void {
-    for (const { id, address } of this.#host.membership().members) {
-      if (id !== this.#id) this.#transport.send(address, [this.#header(Kind.probe)]);
-    }
+    this.#broadcast([this.#header(Kind.probe)]);
+  }
+
+  sendReport(report: Report): void {
+    if (this.#isMember(this.#id)) this.#broadcast([this.#header(Kind.report), encodeReport(report)]);
   }
 
   onPacket(bytes: Uint8Array): void {
@@ -102,6 +112,11 @@ export class Peers implements Receiver {
     if (packet.kind === Kind.message) {
       const message = this.#messageIn(packet);
       if (message?.snapshot === null) this.#host.onMessage(message);
+    } else if (packet.kind === Kind.report) {
+      const report = this.#isMember(packet.sender) ? decodeReport(packet.body) : null;
+      if (report === null) return;
+      this.#onSoundPacket(packet.address);
+      this.#host.onReport(packet.sender, report);
     } else if (packet.kind === Kind.removed) {
       if (packet.body.equals(idBytes(this.#id))) this.#host.onRemoved();
     } else if (this.#host.membership().get(packet.sender)?.role === 'removed') {
@@ -129,17 +144,27 @@ export class Peers implements Receiver {
     this.#problems.clear();
   }
 
+  #broadcast(parts: readonly Uint8Array[]): void {
+    for (const { id, address } of this.#host.membership().members) {
+      if (id !== this.#id) this.#transport.send(address, parts);
+    }
+  }
+
+  #isMember(id: NodeId): boolean {
+    return this.#host.membership().members.some((member) => member.id === id);
+  }
+
   #addressOf(id: NodeId): string | undefined {
     return this.#host.membership().get(id)?.address ?? this.#announced.get(id);
   }
 
-  #header(kind: number): Buffer {
+  #header(kind: number, cluster: Uint8Array = this.#cluster): Buffer {
     const address = this.#addressOf(this.#id) ?? '';
     const length = Buffer.byteLength(address);
     const header = Buffer.allocUnsafe(ADDRESS_AT + length);
     header[0] = VERSION;
     header[1] = kind;
-    header.set(this.#cluster, CLUSTER_AT);
+    header.set(cluster, CLUSTER_AT);
     header.writeBigUInt64BE(this.#id, SENDER_AT);
     header.writeUInt16BE(length, LENGTH_AT);
     header.write(address, ADDRESS_AT);
@@ -152,13 +177,20 @@ export class Peers implements Receiver {
     if (data.length < ADDRESS_AT || data[0] !== VERSION) return this.#report('', 'speaks another protocol');
     const bodyAt = ADDRESS_AT + data.readUInt16BE(LENGTH_AT);
     const address = data.toString('utf8', ADDRESS_AT, bodyAt);
-    if (data.compare(this.#cluster, 0, this.#cluster.length, CLUSTER_AT, SENDER_AT) !== 0) {
+    const sender = data.readBigUInt64BE(SENDER_AT);
+    const isOf = (cluster: Uint8Array): boolean =>
+      data.compare(cluster, 0, cluster.length, CLUSTER_AT, SENDER_AT) === 0;
+    if (this.#replaced !== null && isOf(this.#replaced)) {
+      if (data[1] === Kind.removed || address === '') return null;
+      this.#transport.send(address, [this.#header(Kind.removed, this.#replaced), idBytes(sender)]);
+      return this.#report(address, 'belongs to the cluster that this one has replaced, and was told to stop');
+    }
+    if (!isOf(this.#cluster)) {
       return this.#report(
         address,
         'belongs to another cluster: its `peers` or `clusterName` differ from ours',
       );
     }
-    const sender = data.readBigUInt64BE(SENDER_AT);
     if (address !== '') this.#announced.set(sender, address);
     return { kind: data[1]!, sender, address, body: data.subarray(bodyAt) };
   }
@@ -167,7 +199,7 @@ export class Peers implements Receiver {
     try {
       const message = decodeMessage(body, { copy: false });
       if (message.to !== this.#id) return this.#report(address, `takes this node for node ${message.to}`);
-      this.#problems.delete(address);
+      this.#onSoundPacket(address);
       return message;
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
@@ -175,12 +207,17 @@ export class Peers implements Receiver {
     }
   }
 
+  #onSoundPacket(address: string): void {
+    const problem = this.#problems.get(address);
+    if (problem !== undefined && ++problem.soundPackets >= SOUND_PACKETS) this.#problems.delete(address);
+  }
+
   #report(address: string, problem: string): null {
     const description = `${address === '' ? 'a node' : `the node at ${JSON.stringify(address)}`} ${problem}`;
-    if (this.#problems.get(address) === description) return null;
-    if (this.#problems.size === MAX_PROBLEMS) this.#problems.clear();
-    this.#problems.set(address, description);
-    this.#host.onProblem(description);
+    const isNew = this.#problems.get(address)?.description !== description;
+    if (isNew && this.#problems.size === MAX_PROBLEMS) this.#problems.clear();
+    this.#problems.set(address, { description, soundPackets: 0 });
+    if (isNew) this.#host.warn(description);
     return null;
   }
 }

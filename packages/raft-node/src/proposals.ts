@@ -3,12 +3,14 @@
  *
  * Batches are numbered and sent in order. When the leader changes, or one does not reach the log, all pending
  * ones are sent again. The ledger skips the repeats, so each is applied once, in the order of the calls.
+ * A command whose caller has stopped waiting is left out if its batch has never been sent.
  */
 import type { Entry, NodeId, RawNode } from '@quorate/raft';
-import { BatchBuilder, type BatchHeader, headerOf, withHeader } from './batch.ts';
+import { BatchBuilder, type BatchHeader, commandsOf, headerOf, withHeader } from './batch.ts';
 import { type Clock, RETRY_TICKS } from './clock.ts';
 import { RaftNodeError } from './errors.ts';
 import type { Ledger } from './ledger.ts';
+import type { Request } from './request.ts';
 
 const MIB = 1024 * 1024;
 export const MAX_COMMAND_BYTES = 16 * MIB;
@@ -21,13 +23,11 @@ const FULL_BATCH_BYTES = MIB / 4;
 /** The most bytes that are sent and not yet applied, which bounds the cost of sending them again. */
 const WINDOW_BYTES = 8 * MIB;
 
-export type Waiter = PromiseWithResolvers<unknown>;
-
 interface Batch {
   header: BatchHeader;
   data: Buffer;
-  readonly waiters: readonly Waiter[];
-  readonly deadline: number;
+  /** One for each command. */
+  waiters: readonly Request[];
   /** The tick of the last attempt, or null if the batch has never left. */
   sentAt: number | null;
   /** Whether the last attempt is in this node's log. Only a change of leader can lose it then. */
@@ -40,7 +40,7 @@ export class Proposals {
   readonly #clock: Clock;
   readonly #builder = new BatchBuilder();
   /** The callers whose commands are in the builder. */
-  #waiters: Waiter[] = [];
+  #waiters: Request[] = [];
   /** Oldest first, with consecutive numbers. */
   readonly #batches: Batch[] = [];
   #sequence = 0;
@@ -56,7 +56,7 @@ export class Proposals {
   }
 
   /** @throws RaftNodeError if the command is refused */
-  add(command: Uint8Array): Promise<unknown> {
+  checkRoom(command: Uint8Array): void {
     if (command.length > MAX_COMMAND_BYTES) {
       throw new RaftNodeError(
         'INVALID',
@@ -66,11 +66,12 @@ export class Proposals {
     if (this.#pendingBytes >= MAX_PENDING_BYTES) {
       throw new RaftNodeError('OVERLOADED', '128 MiB of commands are pending on this node');
     }
-    const waiter = Promise.withResolvers<unknown>();
-    this.#waiters.push(waiter);
+  }
+
+  add(command: Uint8Array, request: Request): void {
+    this.#waiters.push(request);
     this.#builder.add(command);
     if (this.#builder.bytes >= FULL_BATCH_BYTES) this.#seal();
-    return waiter.promise;
   }
 
   /** Offers raft the batches that are due. Those that it refuses stay due. */
@@ -78,11 +79,13 @@ export class Proposals {
     this.#seal();
     while (this.#sentCount < this.#batches.length && this.#sentBytes < WINDOW_BYTES) {
       const batch = this.#batches[this.#sentCount]!;
+      if (batch.sentAt === null) this.#withdrawSettled(batch);
       if (this.#sentCount === 0 && !batch.header.isOldest) {
         batch.header = { ...batch.header, isOldest: true };
         batch.data = withHeader(batch.data, batch.header);
       }
       if (!raft.propose(batch.data).accepted) return;
+      if (batch.sentAt === null) for (const waiter of batch.waiters) waiter.mayTakeEffect = true;
       batch.sentAt = this.#clock.now;
       batch.isLogged = false;
       this.#sentCount += 1;
@@ -111,7 +114,7 @@ export class Proposals {
   }
 
   /** The callers of a batch, one for each command, if they wait on this node. */
-  waitersOf(header: BatchHeader): readonly Waiter[] | undefined {
+  waitersOf(header: BatchHeader): readonly Request[] | undefined {
     return this.#find(header)?.waiters;
   }
 
@@ -131,9 +134,9 @@ export class Proposals {
 
   tick(): void {
     const { now } = this.#clock;
-    while (this.#batches.length > 0 && this.#batches[0]!.deadline <= now) {
-      this.#dropOldest(this.#clock.timeoutError(this.#batches[0]!.sentAt !== null));
-    }
+    this.#seal();
+    for (const { waiters } of this.#batches) for (const waiter of waiters) waiter.tick();
+    while (this.#batches[0]?.waiters.every(({ isSettled }) => isSettled)) this.#dropOldest(null);
     // Much data takes longer to arrive, and sending it again too soon would slow it down further.
     const waitTicks = RETRY_TICKS + this.#sentBytes / FULL_BATCH_BYTES;
     const isLost = ({ isLogged, sentAt }: Batch): boolean => !isLogged && now - sentAt! > waitTicks;
@@ -154,10 +157,21 @@ export class Proposals {
       isOldest: this.#batches.length === 0,
     };
     const data = this.#builder.finish(header);
-    const deadline = this.#clock.deadline();
-    const batch: Batch = { header, data, waiters: this.#waiters, deadline, sentAt: null, isLogged: false };
+    const batch: Batch = { header, data, waiters: this.#waiters, sentAt: null, isLogged: false };
     this.#waiters = [];
     this.#batches.push(batch);
+    this.#pendingBytes += memoryOf(batch);
+  }
+
+  #withdrawSettled(batch: Batch): void {
+    if (!batch.waiters.some(({ isSettled }) => isSettled)) return;
+    this.#pendingBytes -= memoryOf(batch);
+    // The builder is empty, since `send` has sealed it.
+    for (const [at, command] of commandsOf(batch).entries()) {
+      if (!batch.waiters[at]!.isSettled) this.#builder.add(command);
+    }
+    batch.data = this.#builder.finish(batch.header);
+    batch.waiters = batch.waiters.filter(({ isSettled }) => !isSettled);
     this.#pendingBytes += memoryOf(batch);
   }
 

@@ -1,23 +1,16 @@
 /** The public face of a running node. `replica.ts` does the work. */
 import { EventEmitter } from 'node:events';
-import { NONE, type NodeId, type Role } from '@quorate/raft';
+import type { Writable } from 'node:stream';
+import type { NodeId } from '@quorate/raft';
 import { RaftNodeError } from './errors.ts';
 import type { Goal } from './goals.ts';
-import { type Change, type Member, type Peer, toConfChange } from './membership.ts';
+import { type Change, type Peer, toConfChange } from './membership.ts';
+import { checkDestination, writeExport } from './node/export-file.ts';
 import { checkId, checkPeer } from './options.ts';
 import type { RaftNodeEvents, Replica } from './replica.ts';
-
-export interface RaftNodeStatus {
-  readonly id: NodeId;
-  readonly role: Role | 'stopped';
-  readonly leader: NodeId | null;
-  readonly term: number;
-  /** The index of the last command that the machine was given. */
-  readonly appliedIndex: number;
-  readonly members: readonly Member[];
-  /** What is wrong with other nodes, as in the `warning` event. */
-  readonly problems: readonly string[];
-}
+import { Request, type RequestOptions } from './request.ts';
+import { type RaftNodeStatus, statusOf } from './status.ts';
+import { transferTo } from './transfer.ts';
 
 /** Every request works on any node, and rejects with a `RaftNodeError`. */
 export class RaftNode<Command = Uint8Array, Result = unknown>
@@ -38,88 +31,99 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
    * Has every node apply `command` once. The commands of one node are applied in the order of the calls.
    * @returns what this node's machine returned for it
    */
-  propose(command: Command): Promise<Result> {
+  propose(command: Command, options?: RequestOptions): Promise<Result> {
     const { signal, settings, proposals } = this.#replica;
     try {
       signal.throwIfAborted();
-      const applied = proposals.add(settings.codec.encode(command));
-      this.#replica.scheduleRound();
-      return applied as Promise<Result>;
+      const data = settings.codec.encode(command);
+      proposals.checkRoom(data);
+      const request = this.#begin(options);
+      proposals.add(data, request);
+      return request.promise as Promise<Result>;
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   /** Resolves once the machine has every command that was acknowledged, on any node, before the call. */
-  read(): Promise<void>;
+  read(options?: RequestOptions): Promise<void>;
   /** Also runs `query`, while the machine is doing nothing else. It must not wait for another request. */
-  read<Value>(query: () => Value): Promise<Awaited<Value>>;
-  read(query?: () => unknown): Promise<unknown> {
-    const { signal, reads } = this.#replica;
-    if (signal.aborted) return Promise.reject(signal.reason);
-    this.#replica.scheduleRound();
-    return reads.add(query);
+  read<Value>(query: () => Value, options?: RequestOptions): Promise<Awaited<Value>>;
+  read(first?: (() => unknown) | RequestOptions, second?: RequestOptions): Promise<unknown> {
+    const hasQuery = typeof first === 'function';
+    try {
+      const request = this.#begin(hasQuery ? second : (first ?? second));
+      this.#replica.reads.add(hasQuery ? first : undefined, request);
+      return request.promise;
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /**
    * Adds a node as a learner, whether it runs yet or not. The leader makes it a voter once it has caught up,
    * which the `membership` event reports. Repeating the call is harmless.
    */
-  async addMember(peer: Peer): Promise<void> {
+  async addMember(peer: Peer, options?: RequestOptions): Promise<void> {
     checkPeer(peer, this.#replica.settings.transport);
     const { id, address } = peer;
-    const isAdded = (): boolean => this.#members.some((each) => each.id === id && each.address === address);
-    await this.#change({ kind: 'add-learner', id, address }, isAdded);
+    const isAdded = (): boolean =>
+      this.#replica.membership().members.some((each) => each.id === id && each.address === address);
+    await this.#change({ kind: 'add-learner', id, address }, isAdded, options);
   }
 
   /** Removes a node for good, which then stops. Repeating the call is harmless. */
-  async removeMember(id: NodeId): Promise<void> {
+  async removeMember(id: NodeId, options?: RequestOptions): Promise<void> {
     checkId(id);
     const isRemoved = (): boolean => this.#replica.membership().get(id)?.role === 'removed';
     try {
-      await this.#change({ kind: 'remove-node', id }, isRemoved);
+      await this.#change({ kind: 'remove-node', id }, isRemoved, options);
     } catch (error) {
       if ((error as RaftNodeError).code !== 'REMOVED' || id !== this.#replica.settings.id) throw error;
     }
   }
 
-  /** Resolves once this node knows that the voter `to` leads. */
-  async transferLeadership(to: NodeId): Promise<void> {
+  /**
+   * Resolves once this node knows that the voter `to` leads. It is tried once, because writes pause
+   * meanwhile, and not at all if `to` does not answer.
+   */
+  async transferLeadership(to: NodeId, options?: RequestOptions): Promise<void> {
     checkId(to);
-    const { raft } = this.#replica;
-    await this.read();
-    await this.#pursue({
-      isReached: (): boolean => {
-        if (this.#replica.membership().get(to)?.role === 'voter') return raft.leader === to;
-        throw new RaftNodeError('INVALID', `node ${to} is not a voter`);
-      },
-      attempt: () => void raft.transferLeadership(to),
-    });
+    await this.#pursueAfterRead(() => transferTo(to, this.#replica), options);
   }
 
   /** Takes a snapshot on this node now, for example to shorten its next start. */
-  async snapshot(): Promise<void> {
-    const { applier, snapshots } = this.#replica;
-    const { index } = applier.applied;
-    const isTaken = (): boolean => (snapshots.newest?.meta.index ?? 0) >= index;
-    await this.#pursue({
-      isReached: () => isTaken() && !applier.isTakingSnapshot,
-      attempt: () => void (isTaken() || applier.isTakingSnapshot || applier.requestSnapshot()),
+  async snapshot(options?: RequestOptions): Promise<void> {
+    const request = this.#begin(options);
+    this.#replica.goals.add(this.#snapshotGoal(), request);
+    await request.promise;
+  }
+
+  /**
+   * Takes a snapshot with every command that was acknowledged before the call, and copies it for
+   * `importSnapshot`. The time limit does not cover the copying.
+   * @param destination a file, which is replaced once the new one is whole and synced, or a stream to end
+   */
+  async exportSnapshot(destination: string | Writable, options?: RequestOptions): Promise<void> {
+    checkDestination(destination);
+    await this.#pursueAfterRead(() => this.#snapshotGoal(), options);
+    const { settings, snapshots, signal: stopped } = this.#replica;
+    stopped.throwIfAborted();
+    const signal = AbortSignal.any([stopped, options?.signal ?? stopped]);
+    const { meta, data } = snapshots.newest!;
+    const copied = settings.storage.readSnapshot(meta.index, (content) =>
+      writeExport(destination, data, content, signal),
+    );
+    this.#replica.track(copied.catch(() => {}));
+    await copied.catch((cause: unknown) => {
+      stopped.throwIfAborted();
+      throw signal.aborted ? new RaftNodeError('ABORTED', 'the export was aborted', { cause }) : cause;
     });
   }
 
   /** This node's own view, which may be out of date unless it follows a `read`. */
   status(): RaftNodeStatus {
-    const { settings, raft, signal, applier, peers } = this.#replica;
-    return {
-      id: settings.id,
-      role: signal.aborted ? 'stopped' : raft.role,
-      leader: signal.aborted || raft.leader === NONE ? null : raft.leader,
-      term: raft.term,
-      appliedIndex: applier.ledger.commandIndex,
-      members: this.#members,
-      problems: peers.problems,
-    };
+    return statusOf(this.#replica);
   }
 
   /** Rejects the pending requests, and resolves once the machine is idle and the folder and port are free. */
@@ -131,27 +135,56 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
     return this.stop();
   }
 
-  get #members(): readonly Member[] {
-    return this.#replica.membership().members;
+  #begin(options: RequestOptions | undefined): Request {
+    const { signal, clock, settings, loop } = this.#replica;
+    signal.throwIfAborted();
+    loop.schedule();
+    return new Request(clock, settings.env, options);
   }
 
-  async #change(change: Change, isMade: () => boolean): Promise<void> {
-    // The change is judged by the current membership, which this node may not have yet.
-    await this.read();
-    await this.#pursue({
+  #change(change: Change, isMade: () => boolean, options: RequestOptions | undefined): Promise<unknown> {
+    const goal: Goal = {
       isReached: (): boolean => {
         if (isMade()) return true;
         const objection = this.#replica.membership().objectionTo(change);
         if (objection !== null) throw new RaftNodeError('INVALID', objection);
         return false;
       },
-      attempt: () => void this.#replica.raft.proposeConfChange(toConfChange(change)),
-    });
+      attempt: () => this.#replica.raft.proposeConfChange(toConfChange(change)).accepted,
+    };
+    return this.#pursueAfterRead(() => goal, options);
   }
 
-  #pursue(goal: Goal): Promise<void> {
-    this.#replica.signal.throwIfAborted();
-    this.#replica.scheduleRound();
-    return this.#replica.goals.add(goal);
+  #snapshotGoal(): Goal {
+    const { applier, snapshots } = this.#replica;
+    const { index } = applier.applied;
+    const earlierFailure = snapshots.failure;
+    const isTaken = (): boolean => (snapshots.newest?.meta.index ?? 0) >= index;
+    return {
+      isReached: (): boolean => {
+        if (isTaken()) return !snapshots.isTaking;
+        if (snapshots.failure !== null && snapshots.failure !== earlierFailure) throw snapshots.failure;
+        return false;
+      },
+      attempt: (): boolean => {
+        if (!isTaken() && !snapshots.isTaking) snapshots.request();
+        applier.wake();
+        return true;
+      },
+    };
+  }
+
+  /** A goal is judged by the cluster's current state, which this node may not have before a read. */
+  #pursueAfterRead(goalOf: () => Goal, options: RequestOptions | undefined): Promise<unknown> {
+    const { signal, goals, loop } = this.#replica;
+    const request = this.#begin(options);
+    this.read(options)
+      .then(() => {
+        signal.throwIfAborted();
+        goals.add(goalOf(), request);
+        loop.schedule();
+      })
+      .catch((error: unknown) => request.reject(error));
+    return request.promise;
   }
 }

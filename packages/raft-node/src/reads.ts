@@ -6,11 +6,11 @@
 import { isPromiseLike, type RawNode, type ReadState } from '@quorate/raft';
 import { type Clock, RETRY_TICKS } from './clock.ts';
 import type { RaftNodeError } from './errors.ts';
+import type { Request } from './request.ts';
 
 interface Read {
-  readonly waiter: PromiseWithResolvers<unknown>;
+  readonly request: Request;
   readonly query: (() => unknown) | undefined;
-  readonly deadline: number;
   /** The first request that is made after the read began. */
   readonly context: bigint;
   /** The index to wait for, once it is confirmed. */
@@ -20,8 +20,8 @@ interface Read {
 export class Reads {
   readonly #clock: Clock;
   /** Both lists are in the order of the calls. */
-  readonly #unconfirmed: Read[] = [];
-  readonly #confirmed: Read[] = [];
+  #unconfirmed: Read[] = [];
+  #confirmed: Read[] = [];
   #nextContext = 1n;
   /** The tick of the last request, or null if one is due. */
   #askedAt: number | null = null;
@@ -30,12 +30,9 @@ export class Reads {
     this.#clock = clock;
   }
 
-  add(query: Read['query']): Promise<unknown> {
-    const waiter = Promise.withResolvers<unknown>();
-    const deadline = this.#clock.deadline();
-    this.#unconfirmed.push({ waiter, query, deadline, context: this.#nextContext, index: 0 });
+  add(query: Read['query'], request: Request): void {
+    this.#unconfirmed.push({ request, query, context: this.#nextContext, index: 0 });
     this.#askedAt = null;
-    return waiter.promise;
   }
 
   send(raft: RawNode): void {
@@ -62,13 +59,14 @@ export class Reads {
   /** Runs the queries that are due. The machine must stay unchanged until the promise settles. */
   async serve(appliedIndex: number): Promise<void> {
     const running: Promise<void>[] = [];
-    for (const { waiter, query } of takeWhile(this.#confirmed, ({ index }) => index <= appliedIndex)) {
+    for (const { request, query } of takeWhile(this.#confirmed, ({ index }) => index <= appliedIndex)) {
+      if (request.isSettled) continue;
       try {
         const value = query?.();
-        if (isPromiseLike(value)) running.push(Promise.resolve(value).then(waiter.resolve, waiter.reject));
-        else waiter.resolve(value);
+        if (isPromiseLike(value)) running.push(settleWith(value, request));
+        else request.resolve(value);
       } catch (error) {
-        waiter.reject(error);
+        request.reject(error);
       }
     }
     await Promise.all(running);
@@ -76,24 +74,22 @@ export class Reads {
 
   tick(): void {
     const { now } = this.#clock;
-    this.#reject(
-      ({ deadline }) => deadline <= now,
-      () => this.#clock.timeoutError(false),
-    );
+    this.#confirmed = this.#confirmed.filter(({ request }) => request.tick());
+    this.#unconfirmed = this.#unconfirmed.filter(({ request }) => request.tick());
     if (this.#askedAt !== null && now - this.#askedAt > RETRY_TICKS) this.rewind();
   }
 
   rejectAll(error: RaftNodeError): void {
-    this.#reject(
-      () => true,
-      () => error,
-    );
+    for (const { request } of [...this.#confirmed.splice(0), ...this.#unconfirmed.splice(0)])
+      request.reject(error);
   }
+}
 
-  #reject(isChosen: (read: Read) => boolean, error: () => RaftNodeError): void {
-    for (const reads of [this.#confirmed, this.#unconfirmed]) {
-      for (const { waiter } of takeWhile(reads, isChosen)) waiter.reject(error());
-    }
+async function settleWith(outcome: PromiseLike<unknown>, request: Request): Promise<void> {
+  try {
+    request.resolve(await outcome);
+  } catch (error) {
+    request.reject(error);
   }
 }
 

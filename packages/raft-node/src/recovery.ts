@@ -1,16 +1,45 @@
 /** Finds where a node starts from, given what its storage and its machine have kept. */
-import { type HardState, NONE, RawNode, type Snapshot, StorageUnavailableError } from '@quorate/raft';
+import {
+  decodeConfChange,
+  type Entry,
+  EntryType,
+  NONE,
+  RawNode,
+  type Snapshot,
+  StorageUnavailableError,
+} from '@quorate/raft';
 import { commandsOf, headerOf } from './batch.ts';
 import { ELECTION_TICKS } from './clock.ts';
 import { Ledger } from './ledger.ts';
-import type { Settings } from './options.ts';
+import { fromConfChange } from './membership.ts';
+import type { ClusterSettings, Settings } from './options.ts';
 import type { Recovered } from './storage.ts';
 
 const MIB = 1024 * 1024;
 
 /** The ledger as of the snapshot, or of the empty log. */
-export function initialLedger({ founders }: Settings, { snapshot }: Recovered): Ledger {
+export function initialLedger({ founders }: ClusterSettings, { snapshot }: Recovered): Ledger {
   return snapshot === null ? Ledger.founded(founders) : Ledger.decode(snapshot.data).ledger;
+}
+
+/**
+ * Walks the log after the snapshot without a machine, whether it is committed or not. After each step, the
+ * members and the count of commands in `ledger` include that entry.
+ */
+export function* replay(
+  ledger: Ledger,
+  { log, snapshot }: Recovered,
+): Generator<{ entry: Entry; hasCommands: boolean }> {
+  for (let next = (snapshot?.meta.index ?? 0) + 1; next <= log.lastIndex();) {
+    for (const entry of log.entries(next, log.lastIndex() + 1, MIB)) {
+      const header = headerOf(entry);
+      const hasCommands = header !== null && ledger.admit(header);
+      if (hasCommands) ledger.commandIndex += commandsOf(entry).length;
+      if (entry.type === EntryType.confChange) ledger.change(fromConfChange(decodeConfChange(entry.data)));
+      next += 1;
+      yield { entry, hasCommands };
+    }
+  }
 }
 
 /**
@@ -23,25 +52,13 @@ export async function storedIndexOf(settings: Settings, recovered: Recovered): P
   if (!Number.isSafeInteger(stored) || stored < 0) {
     throw new TypeError(`appliedIndex() must return a whole number, or 0 at first, but returned ${stored}`);
   }
-  const { log, snapshot } = recovered;
   const ledger = initialLedger(settings, recovered);
-  let next = (snapshot?.meta.index ?? 0) + 1;
-  while (ledger.commandIndex < stored && next <= log.lastIndex()) {
-    for (const entry of log.entries(next, log.lastIndex() + 1, MIB)) {
-      const header = headerOf(entry);
-      if (header !== null && ledger.admit(header)) ledger.commandIndex += commandsOf(entry).length;
-      next += 1;
-    }
-  }
+  for (const _ of replay(ledger, recovered)) if (ledger.commandIndex >= stored) break;
   if (stored <= ledger.commandIndex) return stored;
   throw new Error(
     `the machine has applied ${stored} commands, but this node's log has only ${ledger.commandIndex}: ` +
       'they do not belong together',
   );
-}
-
-export function initialHardState({ hardState }: Recovered): HardState {
-  return hardState ?? { term: 0, vote: NONE, commit: 0 };
 }
 
 /** @param newestSnapshot gives what a follower gets if it needs entries that are gone */
@@ -51,6 +68,7 @@ export function createRaft(
   newestSnapshot: () => Snapshot | null,
 ): RawNode {
   const { log, snapshot } = recovered;
+  const hardState = recovered.hardState ?? { term: 0, vote: NONE, commit: 0 };
   const { conf } = initialLedger(settings, recovered).membership;
   return new RawNode({
     id: settings.id,
@@ -61,7 +79,7 @@ export function createRaft(
     maxInflightBytes: 8 * MIB,
     maxApplyingBytes: 4 * MIB,
     storage: {
-      initialState: () => ({ hardState: initialHardState(recovered), conf }),
+      initialState: () => ({ hardState, conf }),
       entries: (low: number, high: number, maxBytes: number) => log.entries(low, high, maxBytes),
       term: (index: number) => log.term(index),
       firstIndex: () => log.firstIndex(),

@@ -1,6 +1,6 @@
 /**
  * What a node needs from its disk. `node/file-storage.ts` is the real one, and `memory/storage.ts` serves
- * tests. Any failure stops the node.
+ * tests. A snapshot that cannot be written is tried again, and any other failure stops the node.
  *
  * A snapshot is stored in two steps. `writeSnapshot` makes it durable, and `save` or `keepSnapshot` then puts
  * it in force. A crash between the two leaves the previous one in force.
@@ -13,6 +13,8 @@ export interface Recovered {
   readonly hardState: HardState | null;
   /** The snapshot in force. Its `data` is the node's own record, and not the machine's content. */
   readonly snapshot: Snapshot | null;
+  /** How long ago that snapshot was written. Default 0. */
+  readonly snapshotAgeMs?: number;
   /** A positive integer below 2^48 that is higher at each `open`, even after a crash. */
   readonly incarnation: number;
 }
@@ -32,6 +34,8 @@ export interface NodeStorage {
   keepSnapshot(meta: SnapshotMeta, compactTo: number): Promise<void>;
   /** Lends the content of the snapshot at `index`, which stays readable until `use` has settled. */
   readSnapshot(index: number, use: (content: AsyncIterable<Uint8Array>) => Promise<void>): Promise<void>;
+  /** The size of the log, for the node's status. It may be asked after `close` too. */
+  logBytes?(): number;
   /** Finishes the saves that are under way. */
   close(): Promise<void>;
 }

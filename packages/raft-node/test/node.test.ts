@@ -1,17 +1,11 @@
 /** What a node promises, one case at a time, on simulated time. */
-import { MemoryNodeStorage } from '@quorate/raft-node';
+import { ApplyError, MemoryNodeStorage } from '@quorate/raft-node';
 import { describe, expect, test } from 'vitest';
 import { Registers } from './support/registers.ts';
+import { fill, range, swap, valuesOf } from './support/steps.ts';
 import { peer, World } from './support/world.ts';
 
-const swap = (value: number) => ({ key: 0, value });
-const valuesOf = (world: World, id: bigint) => world.machines.get(id)!.values[0];
 const roles = (members) => members.map(({ id, role }) => `${id} ${role}`).join(', ');
-const range = (from: number, count: number) => Array.from({ length: count }, (_, at) => from + at);
-
-async function fill(world: World, id: bigint, values: number[]) {
-  for (const value of values) await world.settle(world.node(id).propose(swap(value)));
-}
 
 describe('proposals', () => {
   test('are applied in the order of the calls, through a follower, with their results', async () => {
@@ -165,18 +159,28 @@ describe('the machine', () => {
     await expect(new World(0, [1n]).start(1n, { machine })).rejects.toThrow('they do not belong together');
   });
 
-  test.each([
-    ['apply', () => Promise.reject(new Error('no room')), 'no room'],
-    ['snapshot', () => 'text', 'must be bytes'],
-    ['snapshot', () => ['text'], 'must be bytes'],
-  ])('stops the node if %s fails', async (method, failing, message) => {
-    const machine = Object.assign(new Registers(), { [method]: failing });
-    const world = await World.running(0, [1n], { machine });
-    const node = world.node(1n);
-    const request = method === 'apply' ? node.propose(swap(1)) : node.snapshot();
-    await expect(world.settle(request)).rejects.toThrow(message);
+  test('stops the node if it throws, with the index and the command, until it is mended', async () => {
+    const cause = new Error('boom');
+    const failing = () => {
+      const machine = new Registers();
+      const apply = machine.apply.bind(machine);
+      machine.apply = (command, position) =>
+        command.value === 7 ? Promise.reject(cause) : apply(command, position);
+      return machine;
+    };
+    const world = await World.running(0, [1n], { machine: failing() });
+    const expected = { code: 'STOPPED', index: 2, command: swap(7), cause };
+    await fill(world, 1n, [1]);
+    await expect(fill(world, 1n, [7])).rejects.toMatchObject(expected);
     await world.until(() => world.errors.length === 1);
-    expect([world.errors[0].code, node.status().role]).toEqual(['STOPPED', 'stopped']);
+    expect([world.errors[0], world.node(1n).status().role]).toMatchObject([expected, 'stopped']);
+    const restart = world.start(1n, { machine: failing() });
+    await expect(restart).rejects.toMatchObject(expected);
+    await expect(restart).rejects.toThrow(ApplyError);
+    await expect(restart).rejects.toThrow('applying command 2 has failed: boom; start the node with');
+    const mended = new Registers();
+    await world.start(1n, { machine: mended });
+    expect(mended.values[0]).toEqual([1, 7]);
   });
 
   test('fails the start if it does not wait for its stream', async () => {
@@ -255,7 +259,7 @@ describe('members', () => {
     stranger.on('warning', (text) => warnings.push(text));
     await expect(world.settle(stranger.read())).rejects.toThrow(/has not been added.*another cluster/);
     expect([warnings, valuesOf(world, 4n)]).toEqual([
-      [expect.stringContaining('another cluster')],
+      Array(3).fill(expect.stringContaining('another cluster')),
       undefined,
     ]);
   });

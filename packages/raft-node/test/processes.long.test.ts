@@ -1,63 +1,33 @@
-/** Real processes, folders and sockets under kills, pauses, partitions and changes of members. */
-import { once } from 'node:events';
+/** Real processes, folders and sockets under the faults of machines, networks and operators. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Random, spawnBound } from '@quorate/testing';
-import { expect, onTestFinished, test } from 'vitest';
-import { History } from './support/history.ts';
+import { FileStorage, recoverCluster } from '@quorate/raft-node';
+import { Random } from '@quorate/testing';
+import { expect, test } from 'vitest';
+import { spawnNode, startClients } from './support/processes.ts';
 import { loopbackPeers, temporaryFolder } from './support/real.ts';
 import { seeds } from './support/seeds.ts';
 
-async function spawnNode(options) {
-  const program = join(import.meta.dirname, 'support/node-process.ts');
-  const child = spawnBound(process.execPath, ['--conditions=@quorate/source', program], {
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-    serialization: 'advanced',
-  });
-  const calls = [];
-  const gone = Object.assign(new Error('the process has ended'), { code: 'STOPPED' });
-  const exited = once(child, 'exit').finally(() => calls.map((call) => call.reject(gone)));
-  const kill = async () => {
-    child.kill('SIGKILL');
-    expect(await exited, `node ${options.id} did not end by itself`).toEqual([null, 'SIGKILL']);
-  };
-  onTestFinished(kill);
-  await Promise.race([once(child, 'message'), exited]);
-  child.send(options);
-  expect(await Promise.race([once(child, 'message'), exited])).toContain('started');
-  child.on('message', ({ call, value, error }) =>
-    error ? calls[call].reject(error) : calls[call].resolve(value),
-  );
-  const ask = (method: string, argument?: unknown) => {
-    const call = calls.push(Promise.withResolvers()) - 1;
-    child.send({ call, method, argument }, (error) => error && calls[call].reject(gone));
-    return calls[call].promise;
-  };
-  return {
-    ...options,
-    child,
-    kill,
-    ask,
-    swap: (command) => ask('swap', command),
-    get: (key) => ask('get', key),
-  };
-}
+const SEGMENTS = { segmentBytes: 16_384 };
+const poll = (read) => expect.poll(read, { timeout: 60_000 });
 
 test.each(seeds('processes', 1))('is linearizable: %s', async (seed) => {
-  const [random, clientRandom] = [new Random(seed), new Random(seed, 'clients')];
+  const random = new Random(seed);
   const folder = temporaryFolder();
-  const spare = await loopbackPeers(5);
-  const peers = spare.splice(0, 3);
-  const start = ({ id, address }) => spawnNode({ id, address, peers, dir: join(folder, `${id}`) });
-  const nodes = await Promise.all(peers.map(start));
-  const history = new History();
-  let isRunning = true;
-  onTestFinished(() => {
-    isRunning = false;
-  });
-  const clients = Array.from({ length: 6 }, async () => {
-    for (; isRunning; await sleep(10)) await history.call(clientRandom.pick(nodes), clientRandom);
-  });
+  const spare = await loopbackPeers(9);
+  let cluster = { peers: spare.splice(0, 3) };
+  let version = 1;
+  const start = ({ id, address, dir = join(folder, `${id}`) }) =>
+    spawnNode({ id, address, dir, version, ...cluster });
+  const nodes = await Promise.all(cluster.peers.map(start));
+  const clients = startClients(nodes, seed);
+  const addVoter = async (through) => {
+    const peer = spare.shift();
+    await through.ask('addMember', peer);
+    const joiner = await start(peer);
+    await poll(async () => (await joiner.ask('status')).members).toContainEqual({ ...peer, role: 'voter' });
+    return joiner;
+  };
 
   const faults = {
     async kill(victim) {
@@ -83,31 +53,51 @@ test.each(seeds('processes', 1))('is linearizable: %s', async (seed) => {
       for (const node of nodes) await node.ask('cutOff', []);
     },
     async replace(victim) {
-      const peer = spare.shift();
-      await victim.ask('addMember', peer);
-      const joiner = await start(peer);
-      const voter = { ...peer, role: 'voter' };
-      await expect
-        .poll(async () => (await joiner.ask('status')).members, { timeout: 60_000 })
-        .toContainEqual(voter);
+      const joiner = await addVoter(victim);
       await joiner.ask('removeMember', victim.id);
       await expect.poll(async () => (await victim.ask('status')).role).toBe('stopped');
       nodes[nodes.indexOf(victim)] = joiner;
+    },
+    async upgrade() {
+      version += 1;
+      for (const node of [...nodes]) {
+        await poll(async () => (await node.ask('status')).canStop).toBe(true);
+        expect((await node.ask('status')).version).toBeLessThan(version);
+        await faults.kill(node);
+      }
+      await poll(async () => (await nodes[0].ask('status')).version).toBe(version);
+    },
+    async slowMachine(victim) {
+      await victim.ask('slowDown', 100);
+      await clients.awaitAnswers(20);
+      await victim.ask('slowDown', 0);
+    },
+    async loseMajority(survivor) {
+      const lost = nodes.filter((node) => node !== survivor);
+      await lost[0].kill();
+      // From this write on, nothing is committed without the survivor.
+      await survivor.swap({ key: -2, value: -100 - spare.length });
+      for (const node of [lost[1], survivor]) await node.kill();
+      const { id, address } = survivor;
+      const dir = `${survivor.dir}-recovered`;
+      const storage = new FileStorage(survivor.dir, SEGMENTS);
+      const options = { id, storage, listen: address, electionTimeoutMs: 300, ...cluster };
+      cluster = await recoverCluster(options, { storage: new FileStorage(dir, SEGMENTS) });
+      nodes.splice(0, 3, await start({ id, address, dir }));
+      for (const returned of await Promise.all(lost.map(({ options: old }) => spawnNode(old)))) {
+        await poll(async () => (await returned.ask('status')).role).toBe('stopped');
+        await returned.kill();
+      }
+      while (nodes.length < 3) nodes.push(await addVoter(nodes[0]));
     },
   };
   for (const wanted of ['leader', 'follower']) {
     for (const fault of random.shuffle(Object.values(faults))) {
       // The cluster has to make progress between any two faults.
-      const goal = history.answered + 60;
-      await expect.poll(() => history.answered, { timeout: 90_000 }).toBeGreaterThan(goal);
+      await clients.awaitAnswers(40);
       const statuses = await Promise.all(nodes.map((node) => node.ask('status')));
       await fault(nodes[statuses.findIndex(({ role }) => role === wanted)] ?? nodes[0]);
     }
   }
-  isRunning = false;
-  await Promise.all(clients);
-  await Promise.all(nodes.map((node) => node.get(0)));
-  // A command whose node was killed is committed or gone once a later one has been committed.
-  for (const node of nodes) await node.swap({ key: -1, value: -Number(node.id) });
-  history.check(await Promise.all(nodes.map((node) => node.ask('dump'))));
+  await clients.stopAndCheck();
 });

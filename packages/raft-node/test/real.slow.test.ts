@@ -1,8 +1,10 @@
 /** Nodes in this process, with real folders and sockets. */
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FileStorage, startRaftNode } from '@quorate/raft-node';
+import { PassThrough } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { FileStorage, importSnapshot, recoverCluster, startRaftNode } from '@quorate/raft-node';
 import { TestCertificate } from '@quorate/testing';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loopbackPeers, temporaryFolder } from './support/real.ts';
@@ -138,6 +140,64 @@ describe('the folder', () => {
   });
 });
 
+describe('a new cluster', () => {
+  test('is made from an export, which has every acknowledged command', async () => {
+    const [folder, [first, second, third, fourth]] = [temporaryFolder(), await loopbackPeers(4)];
+    const [one, two] = await Promise.all([1n, 2n].map((id) => start({ id, peers: [first, second] })));
+    for (const value of [1, 2]) await one.propose({ key: 0, value });
+    const file = join(folder, 'backup');
+    await two.exportSnapshot(file);
+    const stream = new PassThrough();
+    const [streamed] = await Promise.all([buffer(stream), two.exportSnapshot(stream)]);
+    expect(streamed).toEqual(readFileSync(file));
+    await expect(two.exportSnapshot(join(folder, 'missing/backup'))).rejects.toMatchObject({
+      code: 'ENOENT',
+    });
+
+    const dir = join(folder, 'restored');
+    for (const damaged of [streamed.subarray(0, -1), Buffer.from('some text'), Buffer.of()]) {
+      writeFileSync(join(folder, 'damaged'), damaged);
+      await expect(importSnapshot(join(folder, 'damaged'), { ...third, dir })).rejects.toThrow('is damaged');
+    }
+    expect(existsSync(dir)).toBe(false);
+    const cluster = await importSnapshot(file, { ...third, dir });
+    await expect(importSnapshot(file, { ...third, dir })).rejects.toThrow('is the folder of a node already');
+    const founder = await start({ id: 3n, dir, ...cluster });
+    const joiner = await start({ id: 4n, listen: fourth.address, ...cluster });
+    await founder.addMember(fourth);
+    expect(await joiner.propose({ key: 0, value: 4 })).toBe(2);
+    expect(founder.status()).toMatchObject({
+      snapshotAgeMs: expect.any(Number),
+      log: { bytes: expect.any(Number) },
+    });
+    // The cluster that was copied goes on by itself.
+    expect(await one.propose({ key: 0, value: 5 })).toBe(2);
+  });
+
+  test('is recovered at another address, but not while a quorum answers there', async () => {
+    const [folder, [moved, unused, ...peers]] = [temporaryFolder(), await loopbackPeers(4)];
+    const survivor = { id: 3n, peers, dir: join(folder, 'old'), electionTimeoutMs: 300 };
+    const [three, four] = await Promise.all([start(survivor), start({ id: 4n, peers })]);
+    await three.propose({ key: 0, value: 1 });
+    await three.stop();
+    const target = { dir: join(folder, 'new'), address: moved.address };
+    const patient = { ...survivor, electionTimeoutMs: 1_000 };
+    await expect(recoverCluster(patient, target)).rejects.toThrow('has a quorum with node 3 and node 4');
+    await expect(recoverCluster({ ...survivor, listen: unused.address }, target)).rejects.toThrow(
+      'does not lead to',
+    );
+    await expect(recoverCluster({ ...survivor, dir: folder }, target)).rejects.toThrow(
+      'not the folder of a node',
+    );
+    await expect(recoverCluster(survivor, { dir: survivor.dir })).rejects.toThrow('needs a new one');
+    await four.stop();
+    const cluster = await recoverCluster(patient, target);
+    expect(cluster.peers).toEqual([{ id: 3n, address: moved.address }]);
+    const founder = await start({ ...survivor, dir: target.dir, ...cluster });
+    expect(await founder.propose({ key: 0, value: 2 })).toBe(1);
+  });
+});
+
 const ONE = { id: 1n, address: '127.0.0.1:1' };
 
 test.each([
@@ -149,6 +209,7 @@ test.each([
   [{ id: 2n }, 'needs `listen`'],
   [{ dir: undefined }, 'needs `dir`'],
   [{ machine: { apply() {} } }, 'needs the method `snapshot`'],
+  [{ machine: Object.assign(new Registers(), { version: '1.2' }) }, 'is a whole number'],
   [{ codec: JSON }, 'needs the methods `encode` and `decode`'],
   [{ requestTimeoutMs: '5s' }, 'must be a positive integer'],
   [{ tls: { ca: 'ca.pem', cert: 'cert.pem', key: 'key.pem' } }, 'as PEM text'],

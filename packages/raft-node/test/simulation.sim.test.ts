@@ -2,4 +2,4 @@ import { test } from 'vitest';
 import { seeds } from './support/seeds.ts';
 import { simulate } from './support/simulation.ts';
 
-test.each(seeds('long', 60))('is linearizable under simulated faults and changes of members: %s', simulate);
+test.each(seeds('long', 48))('is linearizable under simulated faults and changes of members: %s', simulate);

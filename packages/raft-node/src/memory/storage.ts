@@ -37,6 +37,12 @@ export class MemoryNodeStorage implements NodeStorage {
     return use(copiesOf(this.#written.get(index)!.chunks));
   }
 
+  logBytes(): number {
+    const [first, last] = [this.#log.firstIndex(), this.#log.lastIndex()];
+    const entries = first > last ? [] : this.#log.entries(first, last + 1, Number.POSITIVE_INFINITY);
+    return entries.reduce((sum, { data }) => sum + data.length, 0);
+  }
+
   async close(): Promise<void> {
     this.#isOpen = false;
   }

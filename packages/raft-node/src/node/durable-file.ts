@@ -7,16 +7,20 @@ import { nodeDisk } from '@quorate/wal';
 export const UNFINISHED = '.unfinished';
 
 /** Creates or replaces a file. After a crash it is whole, or as it was before. */
-export async function writeDurably(path: string, content: string | AsyncIterable<Uint8Array>): Promise<void> {
+export async function writeDurably(
+  path: string,
+  content: string | AsyncIterable<Uint8Array>,
+  signal?: AbortSignal,
+): Promise<void> {
   const unfinished = `${path}.${randomUUID()}${UNFINISHED}`;
   try {
     await using file = await open(unfinished, 'wx', 0o600);
-    await writeFile(file, content);
+    await writeFile(file, content, { signal });
     await file.datasync();
+    await rename(unfinished, path);
   } catch (error) {
     await rm(unfinished, { force: true });
     throw error;
   }
-  await rename(unfinished, path);
   nodeDisk.syncDirectory(dirname(path));
 }

@@ -8,7 +8,7 @@
  * The log's newest snapshot marker says which snapshot is in force. Its file is durable before the marker is
  * written, and older files and entries are deleted only once the marker is durable.
  */
-import { open, readdir, readFile, rm } from 'node:fs/promises';
+import { open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { CompactedError, type Entry, type SaveStep, type Snapshot, type SnapshotMeta } from '@quorate/raft';
 import { nodeDisk, openWal, type Wal, type WalDone, WalMetadataError } from '@quorate/wal';
@@ -19,6 +19,11 @@ import { decodeRecords, encodeRecords } from './snapshot-file.ts';
 export interface FileStorageOptions {
   /** The size of the log's files, a multiple of 4096. The log is cut in whole files. Default 8 MiB. */
   readonly segmentBytes?: number;
+}
+
+/** Whether a node has been started in this folder. */
+export function isUsedFolder(dir: string): boolean {
+  return nodeDisk.exists(join(resolve(dir), 'wal'));
 }
 
 export class FileStorage implements NodeStorage {
@@ -63,7 +68,10 @@ export class FileStorage implements NodeStorage {
       // The clock keeps the number rising even if the file is lost.
       const incarnation = Math.max(last + 1, Date.now());
       await writeDurably(incarnationFile, `${incarnation}\n`);
-      return { log: logOf(wal), hardState: recovered.hardState, snapshot, incarnation };
+      const snapshotAgeMs = meta
+        ? Math.max(0, Date.now() - (await stat(this.#pathOf(meta.index))).mtimeMs)
+        : 0;
+      return { log: logOf(wal), hardState: recovered.hardState, snapshot, snapshotAgeMs, incarnation };
     } catch (error) {
       await wal.close();
       throw error;
@@ -97,6 +105,10 @@ export class FileStorage implements NodeStorage {
       await records.next();
       await use(records);
     });
+  }
+
+  logBytes(): number {
+    return this.#wal.segments().reduce((sum, { usedBytes }) => sum + usedBytes, 0);
   }
 
   async close(): Promise<void> {

@@ -14,6 +14,7 @@ interface Operation {
   readonly value: number | null;
   found?: number;
   code?: string;
+  hadNoEffect?: boolean;
 }
 
 /** The search is exponential, so clients move on to the next register after this many calls. */
@@ -48,8 +49,9 @@ export class History {
       call.returnNs = ++this.#time;
     } catch (error) {
       call.operation.code = (error as { code: string }).code;
+      call.operation.hadNoEffect = /^the request [\w ]+ without effect/.test((error as Error).message);
       expect(call.operation.code, String(error)).toMatch(
-        /^(UNAVAILABLE|TIMEOUT|RESULT_LOST|STOPPED|REMOVED)$/,
+        /^(UNAVAILABLE|TIMEOUT|ABORTED|RESULT_LOST|STOPPED|REMOVED)$/,
       );
     }
   }
@@ -61,10 +63,11 @@ export class History {
     const once = new Set(applied);
     expect(once.size, 'no command is applied twice').toBe(applied.length);
     for (const { operation, returnNs } of this.calls) {
-      const { value, code } = operation;
+      const { value, code, hadNoEffect } = operation;
       if (value === null) continue;
       if (returnNs !== null || code === 'RESULT_LOST') expect(once.has(value), `${value} is kept`).toBe(true);
-      if (code === 'UNAVAILABLE') expect(once.has(value), `${value} had no effect`).toBe(false);
+      if (code === 'UNAVAILABLE' || hadNoEffect)
+        expect(once.has(value), `${value} had no effect`).toBe(false);
     }
     for (const [key, calls] of Map.groupBy(this.calls, ({ operation }) => operation.key)) {
       const { linearizable } = searchLinearization(MODEL, calls);

@@ -1,5 +1,11 @@
 /** Nodes in one process, on simulated time, with a network and disks that a seed makes unreliable. */
-import { MemoryNetwork, MemoryNodeStorage, type RaftNode, startRaftNode } from '@quorate/raft-node';
+import {
+  MemoryNetwork,
+  MemoryNodeStorage,
+  type RaftNode,
+  recoverCluster,
+  startRaftNode,
+} from '@quorate/raft-node';
 import { Random } from '@quorate/testing';
 import { onTestFinished } from 'vitest';
 import { codec, Registers, type Swap } from './registers.ts';
@@ -21,13 +27,20 @@ export class World {
   /** Returns true for the packets that are to be lost. */
   drops = (_from: bigint, _address: string) => false;
   nowMs = 0;
-  readonly #founders;
+  /** The options that identify the cluster. */
+  cluster;
+  readonly #newMachine;
   readonly #options;
   #events: { atMs: number; owner: bigint; run: () => void }[] = [];
 
-  constructor(seed: string | number = 0, founders = [1n, 2n, 3n], options = {}) {
+  constructor(
+    seed: string | number = 0,
+    founders = [1n, 2n, 3n],
+    { newMachine = () => new Registers(), ...options } = {},
+  ) {
     this.random = new Random(seed);
-    this.#founders = founders;
+    this.cluster = { peers: founders.map(peer) };
+    this.#newMachine = newMachine;
     this.#options = options;
     onTestFinished(async () => {
       this.paused.clear();
@@ -37,7 +50,7 @@ export class World {
 
   static async running(...words: ConstructorParameters<typeof World>): Promise<World> {
     const world = new World(...words);
-    for (const id of world.#founders) await world.start(id);
+    for (const { id } of world.cluster.peers) await world.start(id);
     await world.settle(Promise.all([...world.nodes.values()].map((node) => node.read())));
     return world;
   }
@@ -56,14 +69,9 @@ export class World {
   }
 
   async start(id: bigint, options = {}) {
-    const machine = new Registers();
-    const storage = this.storages.getOrInsertComputed(id, () => this.#slowStorage(id));
-    const node = await this.settle(
-      startRaftNode({
-        ...{ id, peers: this.#founders.map(peer), machine, codec, storage },
-        ...{ transport: this.#transport(id), env: this.#env(id), ...this.#options, ...options },
-      }),
-    );
+    const all = { machine: this.#newMachine(id), codec, ...this.#optionsOf(id), ...options };
+    const { machine } = all;
+    const node = await this.settle(startRaftNode(all));
     node.on('error', (error) => this.errors.push(error));
     this.nodes.set(id, node);
     this.machines.set(id, machine);
@@ -74,6 +82,17 @@ export class World {
     this.paused.delete(id);
     await this.settle(this.node(id).stop());
     this.nodes.delete(id);
+  }
+
+  /** Makes the stopped node `id` the founder of a new cluster, which later starts belong to. */
+  async recover(id: bigint) {
+    const storage = this.#slowStorage(id);
+    this.cluster = await this.settle(recoverCluster(this.#optionsOf(id), { storage }));
+    this.storages.set(id, storage);
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#after(ms, 0n, resolve));
   }
 
   isolate(...ids: bigint[]) {
@@ -103,6 +122,18 @@ export class World {
     void Promise.allSettled([promise]).then(() => (isSettled = true));
     await this.until(() => isSettled);
     return promise;
+  }
+
+  #optionsOf(id: bigint) {
+    const storage = this.storages.getOrInsertComputed(id, () => this.#slowStorage(id));
+    return {
+      id,
+      ...this.cluster,
+      storage,
+      transport: this.#transport(id),
+      env: this.#env(id),
+      ...this.#options,
+    };
   }
 
   #after(delayMs: number, owner: bigint, run: () => void) {
