@@ -1,74 +1,55 @@
 // One node of a replicated SQLite database. See the README for its arguments and requests.
-import { createServer } from 'node:http';
-import { constants, DatabaseSync } from 'node:sqlite';
+import { createServer, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { jsonCodec, type Peer, startRaftNode } from '@quorate/raft-node';
+import { parseArgs } from 'node:util';
+import { jsonCodec, startRaftNode } from '@quorate/raft-node';
+import { openDatabase } from './database.ts';
+import { MIGRATIONS } from './migrations.ts';
+import { parsePeer } from './peer.ts';
 
-function parsePeer(word: string): Peer {
-  const [id = '', address = ''] = word.trim().split('=');
-  return { id: BigInt(id), address };
-}
-
-const [self = '', founders = '', dir = '', httpPort = ''] = process.argv.slice(2);
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: { release: { type: 'string', default: '0' }, cluster: { type: 'string', default: '' } },
+});
+const [self = '', founders = '', dir = '', httpPort = ''] = positionals;
 const { id, address } = parsePeer(self);
-const db = new DatabaseSync(':memory:');
-
-// Every node must reach the same state, so SQL may not use chance, the clock, or what a snapshot lacks.
-const UNSAFE = `random randomblob date time datetime julianday unixepoch strftime timediff current_date
-  current_time current_timestamp changes total_changes last_insert_rowid`;
-for (const name of UNSAFE.split(/\s+/)) {
-  db.function(name, { varargs: true }, () => {
-    throw new Error(`${name}() would differ between nodes: send its value instead`);
-  });
-}
-const { SQLITE_ATTACH, SQLITE_PRAGMA, SQLITE_SAVEPOINT, SQLITE_TRANSACTION } = constants;
-const DENIED = [SQLITE_ATTACH, SQLITE_PRAGMA, SQLITE_SAVEPOINT, SQLITE_TRANSACTION];
-const authorize = (action: number, _a: unknown, _b: unknown, schema: string | null): number =>
-  DENIED.includes(action) || schema === 'temp' ? constants.SQLITE_DENY : constants.SQLITE_OK;
-
-// A bad statement fails on every node alike, so its error is a result. Throwing would stop the node.
-function run(sql: string, isReadOnly: boolean): object {
-  db.exec(`pragma query_only = ${isReadOnly}`);
-  db.setAuthorizer(authorize);
-  try {
-    const statement = db.prepare(sql);
-    return statement.sourceSQL === sql ? { rows: statement.all() } : { error: 'send one statement' };
-  } catch (error) {
-    if ((error as { errstr?: string }).errstr === 'out of memory') throw error;
-    return { error: (error as Error).message };
-  } finally {
-    db.setAuthorizer(null);
-  }
-}
+if (!/^\d+$/.test(values.release)) throw new Error('--release takes a whole number');
+// A real service has all of its migrations. This one can play each of its releases.
+const database = openDatabase(MIGRATIONS.slice(0, Number(values.release)));
 
 const node = await startRaftNode({
   id,
   dir,
   listen: address,
   peers: founders.split(',').map(parsePeer),
+  clusterName: values.cluster,
   codec: jsonCodec<string>(),
-  machine: {
-    apply: (sql: string) => run(sql, false),
-    snapshot: () => db.serialize(),
-    restore: (bytes: Uint8Array) => db.deserialize(bytes),
-  },
+  machine: database,
 });
+node.on('warning', (description: string) => console.error(`node ${id}: ${description}`));
 
-const routes: Record<string, (body: string) => Promise<unknown>> = {
+const routes: Record<string, (body: string, response: ServerResponse) => Promise<unknown>> = {
   '/execute': (sql: string) => node.propose(sql),
-  '/query': (sql: string) => node.read(() => run(sql, true)),
+  '/query': (sql: string) => node.read(() => database.query(sql)),
   '/add': (peer: string) => node.addMember(parsePeer(peer)),
   '/snapshot': () => node.snapshot(),
+  '/backup': (_: string, response: ServerResponse) => node.exportSnapshot(response),
   '/members': () => node.read(() => node.status().members.map((each) => `${each.id} ${each.role}`)),
+  '/status': async () => {
+    const { role, version, canStop, problems } = node.status();
+    return { role, version, canStop, problems };
+  },
 };
 createServer(async (request, response) => {
+  const answer = (status: number, result: object): void =>
+    void (response.headersSent || response.writeHead(status).end(`${JSON.stringify(result)}\n`));
   // A browser names an origin in every POST, so this keeps web pages out.
   const route = request.method === 'POST' && !request.headers.origin && routes[request.url ?? ''];
   try {
     if (!route) throw new Error(`POST to one of ${Object.keys(routes).join(', ')}`);
-    const result: object = (await route((await text(request)).trim())) ?? {};
-    response.writeHead('error' in result ? 400 : 200).end(`${JSON.stringify(result)}\n`);
+    const result: object = (await route((await text(request)).trim(), response)) ?? {};
+    answer('error' in result ? 400 : 200, result);
   } catch (error) {
-    response.writeHead(route ? 503 : 404).end(`${JSON.stringify({ error: (error as Error).message })}\n`);
+    answer(route ? 503 : 404, { error: (error as Error).message });
   }
 }).listen(Number(httpPort), '127.0.0.1', () => console.log(`node ${id} serves port ${httpPort}`));
