@@ -1,4 +1,4 @@
-/** `@quorate/raft-node` beside hashicorp/raft on raft-wal, in turns, each as three processes. */
+/** `@quorate/raft-node` beside dragonboat and hashicorp/raft, in turns, each as three processes. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,12 +12,17 @@ import type { NodeResult } from './node.ts';
 
 export const RAFT_LIBRARY_CASE = 'raft library: 256 bytes, 256 proposers, three processes';
 
+const RIVALS = [
+  { name: 'dragonboat v4, Tan', module: 'benchmarks/dragonboat' },
+  { name: 'hashicorp/raft, raft-wal', module: 'benchmarks/hashicorp-raft' },
+];
+
 export interface Course {
   readonly repeats: number;
   readonly seconds: number;
   readonly warmupSec: number;
   readonly dataDirectory: string;
-  /** Whether to build and run hashicorp/raft too. */
+  /** Whether to build and run the other libraries too. */
   readonly hasRival: boolean;
 }
 
@@ -25,9 +30,10 @@ export interface Course {
 export async function compareRaftLibraries(course: Course): Promise<string> {
   const ours = [process.execPath, '--conditions=@quorate/source', join(import.meta.dirname, 'node.ts')];
   const libraries = [{ name: '@quorate/raft-node', command: ours, runs: [] as Figures[] }];
-  const built =
-    course.hasRival && (await buildGo({ module: 'benchmarks/hashicorp-raft', programs: { node: '.' } }));
-  if (built) libraries.push({ name: 'hashicorp/raft, raft-wal', command: [join(built, 'node')], runs: [] });
+  for (const { name, module } of course.hasRival ? RIVALS : []) {
+    const built = await buildGo({ module, programs: { node: '.' } });
+    if (built !== null) libraries.push({ name, command: [join(built, 'node')], runs: [] });
+  }
   for (let repeat = 1; repeat <= course.repeats; repeat++) {
     for (const { name, command, runs } of libraries) {
       const figures = await measure(command, course);
@@ -36,21 +42,16 @@ export async function compareRaftLibraries(course: Course): Promise<string> {
     }
   }
   const medians = libraries.map(({ runs }) => medianFigures(runs));
-  const rival = medians[1];
+  const own = medians[0]!;
   const rows = medians.map((figures, at) => [
     at === 0 ? RAFT_LIBRARY_CASE : '',
     libraries[at]!.name,
     count(figures.perSec),
     ms(figures.p50Ms),
     one(figures.serverCpuUs),
-    at === 0
-      ? `${ratio(figures.perSec, rival?.perSec)}, ${ratio(figures.serverCpuUs, rival?.serverCpuUs)}`
-      : '',
+    at === 0 ? '' : `${ratio(own.perSec, figures.perSec)}, ${ratio(own.serverCpuUs, figures.serverCpuUs)}`,
   ]);
-  return table(
-    ['case', 'library', 'commits a second', 'p50 ms', 'CPU us', 'rate, CPU against hashicorp'],
-    rows,
-  );
+  return table(['case', 'library', 'commits a second', 'p50 ms', 'CPU us', 'our rate, CPU against it'], rows);
 }
 
 async function measure([program, ...words]: readonly string[], course: Course): Promise<Figures> {
