@@ -54,6 +54,24 @@ describe('moving', () => {
     expect((await cluster.leader()).memberId).toBe(leader.memberId);
   });
 
+  test('case-41 to a member that died seconds ago: writes pause once, for about an election timeout', async () => {
+    const cluster = await ofThree(3);
+    const leader = await cluster.leader();
+    const dead = cluster.others(leader)[0]!;
+    cluster.crash(cluster.nameOf(dead));
+    await cluster.pass(3000);
+    leader.cluster.moveLeader(dead.memberId, Number.POSITIVE_INFINITY, () => {});
+    const waitsMs: number[] = [];
+    for (let count = 0; count < 100; count++) {
+      const beganMs = cluster.env.monotonicMs();
+      await cluster.put(leader, 'k', 'v');
+      waitsMs.push(cluster.env.monotonicMs() - beganMs);
+      await cluster.pass(100);
+    }
+    expect(waitsMs.filter((ms) => ms > 100)).toEqual([waitsMs[0]]);
+    expect(waitsMs[0]).toBeLessThan(1.5 * leader.limits.electionTimeoutMs);
+  });
+
   test('case-41 again and again under writes: acknowledged ones stay, and writing never stops for long', async () => {
     const cluster = await ofThree(4);
     const acknowledged = new Set<string>();
