@@ -11,10 +11,10 @@ import { seeds } from './support/seeds.ts';
 const SEGMENTS = { segmentBytes: 16_384 };
 const poll = (read) => expect.poll(read, { timeout: 60_000 });
 
-test.each(seeds('processes', 1))('is linearizable: %s', async (seed) => {
+test.each(seeds('processes', 4))('is linearizable: %s', async (seed) => {
   const random = new Random(seed);
   const folder = temporaryFolder();
-  const spare = await loopbackPeers(9);
+  const spare = await loopbackPeers(6);
   let cluster = { peers: spare.splice(0, 3) };
   let version = 1;
   const start = ({ id, address, dir = join(folder, `${id}`) }) =>
@@ -91,13 +91,13 @@ test.each(seeds('processes', 1))('is linearizable: %s', async (seed) => {
       while (nodes.length < 3) nodes.push(await addVoter(nodes[0]));
     },
   };
-  for (const wanted of ['leader', 'follower']) {
-    for (const fault of random.shuffle(Object.values(faults))) {
-      // The cluster has to make progress between any two faults.
-      await clients.awaitAnswers(40);
-      const statuses = await Promise.all(nodes.map((node) => node.ask('status')));
-      await fault(nodes[statuses.findIndex(({ role }) => role === wanted)] ?? nodes[0]);
-    }
+  for (const fault of random.shuffle(Object.values(faults))) {
+    // The cluster has to make progress between any two faults.
+    await clients.awaitAnswers(60);
+    const wanted = random.pick(['leader', 'leader', 'follower']);
+    const statuses = await Promise.all(nodes.map((node) => node.ask('status')));
+    await fault(nodes[statuses.findIndex(({ role }) => role === wanted)] ?? nodes[0]);
   }
+  await clients.awaitAnswers(60);
   await clients.stopAndCheck();
 });

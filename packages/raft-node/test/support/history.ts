@@ -69,7 +69,11 @@ export class History {
       if (code === 'UNAVAILABLE' || hadNoEffect)
         expect(once.has(value), `${value} had no effect`).toBe(false);
     }
-    for (const [key, calls] of Map.groupBy(this.calls, ({ operation }) => operation.key)) {
+    // A call without an answer and without an effect says nothing, but would double the search.
+    const telling = this.calls.filter(
+      ({ operation, returnNs }) => returnNs !== null || once.has(operation.value),
+    );
+    for (const [key, calls] of Map.groupBy(telling, ({ operation }) => operation.key)) {
       const { linearizable } = searchLinearization(MODEL, calls);
       expect(linearizable, `register ${key}: ${JSON.stringify(calls)}`).toBe(true);
     }
