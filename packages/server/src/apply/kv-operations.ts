@@ -19,7 +19,7 @@ import {
 import type { CompactOutcome, DeleteRangeOutcome, PutOutcome, TxnOutcome } from './results.ts';
 import { applyTxn } from './txn.ts';
 
-interface State {
+export interface State {
   readonly store: Store;
   readonly leases: Leases;
   readonly failpoint: Failpoint;

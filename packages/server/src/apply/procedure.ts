@@ -24,7 +24,7 @@ export interface ProcedureOperation {
   readonly request: RunRequest;
 }
 
-interface State {
+export interface State {
   readonly leases: Leases;
   readonly members: Pick<Members, 'hasFeature'>;
 }

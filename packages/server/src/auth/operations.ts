@@ -33,7 +33,7 @@ export interface LogoutOperation {
   readonly loginIndex: number;
 }
 
-interface State {
+export interface State {
   readonly auth: AuthStore;
   readonly userLimits: { applyRemove(transaction: WriteTransaction, user: string): void };
 }

@@ -55,7 +55,7 @@ interface LeaseOwners {
   removeLease(transaction: WriteTransaction, id: bigint): void;
 }
 
-interface State {
+export interface State {
   readonly leases: LeaseState;
   readonly userLimits: LeaseOwners;
 }

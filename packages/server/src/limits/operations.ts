@@ -40,7 +40,7 @@ export interface UserLimitsOperation extends UserBounds {
   readonly user: string;
 }
 
-interface State {
+export interface State {
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
 }

@@ -37,7 +37,7 @@ export interface ClusterVersionOperation {
   readonly version: string;
 }
 
-interface State {
+export interface State {
   readonly members: Members;
 }
 

@@ -13,7 +13,7 @@ import {
   WRITE_ACTIONS,
 } from './operations.ts';
 
-interface State {
+export interface State {
   readonly store: HistoryStore;
 }
 
