@@ -148,6 +148,7 @@ export const goGroups: readonly Group[] = [
       go('cluster: put, 64 clients', 'put'),
       go('cluster: gets and puts, 64 clients', 'mixed'),
       go('cluster: renewal at a follower, 1 client', 'renew', LONE),
+      go('cluster: renewal, 64 clients', 'renew'),
       go('cluster: one lock, 32 clients', 'lock', { callers: 32 }, 'turns'),
     ],
   },

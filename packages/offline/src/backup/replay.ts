@@ -134,6 +134,7 @@ function entryApplier(
     {
       onEvents() {},
       isAwaited: () => false,
+      isAlone: () => true,
       onOutcome() {},
       onConfChangeApplied() {},
       onSlow() {},

@@ -36,6 +36,7 @@ function setUp(busyAt: number[] = []) {
   };
   const host: Partial<ApplyListener> = {
     isAwaited: () => true,
+    isAlone: () => true,
     onOutcome: (_origin, sequence) => answered.push(sequence),
     onProgress() {},
     onTimed: null,

@@ -20,6 +20,7 @@ const FEATURES = {
   stamps: 1,
   'member-keys': 1,
   'charged-claims': 2,
+  'renewal-window': 2,
 } as const satisfies Record<string, FeatureLevel>;
 
 export type Feature = keyof typeof FEATURES;

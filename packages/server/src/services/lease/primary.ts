@@ -3,19 +3,20 @@
  *
  * A partitioned leader could otherwise renew a lease that the new leader is about to expire. So renewals join
  * the current ReadIndex round (sem-093), which also waits for committed entries to be applied (sem-092). A
- * single member that is up to date needs no round.
+ * single member that is up to date needs no round, and neither does a renewal that closely follows one
+ * (`../../lease/confirmation-window.ts`).
  *
  * Too many writes, or one large delete, must not end every session. So a lease is renewed without that wait
  * if no unapplied entry can end it. If its call has other leases that may end, it waits that long.
  */
 
-import { ApplyLagError } from '../../consensus/reads.ts';
-import { DomainError } from '../../errors.ts';
+import { ApplyLagError, type Urgency } from '../../consensus/reads.ts';
+import { DomainError, type Done } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
 
 export type PrimaryMember = Pick<
   ServedMember,
-  'env' | 'lessor' | 'committedIndex' | 'appliedIndex' | 'members' | 'confirmRead' | 'revocations'
+  'env' | 'lessor' | 'committedIndex' | 'appliedIndex' | 'members' | 'confirmRead' | 'revocations' | 'hasFeature'
 >;
 
 /** How long a lease call waits for committed entries to be applied (sem-092). */
@@ -41,6 +42,13 @@ export function confirmPrimary(
     done(null);
     return;
   }
+  const { confirmation } = member.lessor;
+  const ignoresBacklog = (): boolean => renewedIds?.every((id) => outlivesBacklog(member, id)) ?? false;
+  if (confirmation.isOpen && member.hasFeature('renewal-window') && ignoresBacklog()) {
+    if (confirmation.isDue) confirm(member, () => {}, { ignoresBacklog: () => true });
+    done(null);
+    return;
+  }
   // Without a quorum, the leader would log the expiry of a lease in use, and commit that later.
   for (const id of renewedIds ?? []) member.lessor.postponeExpiry(id);
   const onRead = (error: Error | null): void => {
@@ -58,8 +66,15 @@ export function confirmPrimary(
       );
     else done(error);
   };
-  const urgency = renewedIds && {
-    ignoresBacklog: () => renewedIds.every((id) => outlivesBacklog(member, id)),
+  confirm(member, onRead, renewedIds && { ignoresBacklog });
+}
+
+function confirm(member: PrimaryMember, done: Done, urgency: Urgency | null): void {
+  const onConfirmed = member.lessor.confirmation.ask();
+  const onRead = (error: Error | null): void => {
+    // A member that has become a follower meanwhile has had another leader confirmed.
+    if (error === null && member.lessor.primary) onConfirmed();
+    done(error);
   };
   member.confirmRead(member.env.monotonicMs() + APPLY_WAIT_MS, onRead, urgency);
 }
