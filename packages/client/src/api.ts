@@ -55,8 +55,8 @@ export type {
 export { campaign, Leadership, leader, observe } from './concurrency/election.ts';
 export { LeaseSession, type LeaseSessionOptions, openLeaseSession } from './concurrency/lease-session.ts';
 export { HeldLock, lock, tryLock } from './concurrency/lock.ts';
-export type { HoldOptions, LeaderOptions, LeaderScope, LockScope } from './concurrency/scopes.ts';
-export { QueueEntry } from './concurrency/wait-queue.ts';
+export type { HoldOptions, LeaderOptions, LeaderScope, LockOptions, LockScope } from './concurrency/scopes.ts';
+export { QueueEntry } from './concurrency/queue-entry.ts';
 export type { Client, ConnectTarget } from './connect.ts';
 export type {
   Codec,

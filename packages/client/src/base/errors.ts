@@ -28,6 +28,7 @@ import type { Header } from './response.ts';
  * - `INVALID_ARGUMENT`: refused before anything was sent.
  * - `INVALID_VALUE`: a value does not fit its collection; see `InvalidValueError`.
  * - `LOCK_LOST`: a lock or leadership is no longer held.
+ * - `WAIT_TIMED_OUT`: a lock or permit was not free within `waitMs`; the work has not run.
  * - `REVISION_WENT_BACKWARDS`: the cluster has lost revisions that a watch had seen, as in a restore.
  * - `STATUS`: a gRPC status with a text that is not in the registry: see `status` and `message`.
  */
@@ -41,6 +42,7 @@ export type LocalCode =
   | 'INVALID_ARGUMENT'
   | 'INVALID_VALUE'
   | 'LOCK_LOST'
+  | 'WAIT_TIMED_OUT'
   | 'REVISION_WENT_BACKWARDS'
   | 'STATUS';
 
@@ -131,6 +133,7 @@ const LOCAL_STATUS: Record<LocalCode, GrpcStatusName> = {
   INVALID_ARGUMENT: 'INVALID_ARGUMENT',
   INVALID_VALUE: 'INVALID_ARGUMENT',
   LOCK_LOST: 'ABORTED',
+  WAIT_TIMED_OUT: 'ABORTED',
   REVISION_WENT_BACKWARDS: 'CANCELLED',
   STATUS: 'UNKNOWN',
 };

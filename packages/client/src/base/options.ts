@@ -2,6 +2,7 @@
 import { limits } from '@quorate/proto';
 import type { CallHook } from './call-hook.ts';
 import { checkOptions, is, type Rules } from './check-options.ts';
+import { type Clock, systemClock } from './clock.ts';
 
 export interface TlsOptions {
   /** Trusted CA certificates (PEM), roots or not. Default: Node's trust store. */
@@ -54,6 +55,8 @@ export interface ConnectOptions {
   readonly followMembers?: boolean;
   /** Sees every call, for logs, metrics and traces. */
   readonly onCall?: CallHook;
+  /** @internal Replaces the time of leases, locks and schedules. The deadlines of calls keep real time. */
+  readonly clock?: Clock;
 }
 
 export const defaults = {
@@ -115,6 +118,7 @@ const CONNECT_RULES: Rules<ConnectOptions> = {
   },
   followMembers: is.boolean,
   onCall: is.function,
+  clock: is.object,
   tls: is.object,
   auth: is.object,
   callTimeoutMs: is.number,
@@ -146,6 +150,8 @@ export interface Settings {
   readonly maxReceiveBytes: number;
   readonly requireLeader: boolean;
   readonly onCall: CallHook | undefined;
+  /** @internal */
+  readonly clock: Clock;
 }
 
 export function resolveOptions(options: ConnectOptions): Settings {
@@ -170,5 +176,6 @@ export function resolveOptions(options: ConnectOptions): Settings {
     maxReceiveBytes: options.maxReceiveBytes ?? defaults.maxReceiveBytes,
     requireLeader: options.requireLeader ?? false,
     onCall: options.onCall,
+    clock: options.clock ?? systemClock,
   };
 }

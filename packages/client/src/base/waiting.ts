@@ -1,4 +1,5 @@
 /** Waiting that a signal can end, and that outlasts an outage of the cluster. */
+import { type Clock, systemClock } from './clock.ts';
 import { ClientError, localError } from './errors.ts';
 import { defaults } from './options.ts';
 
@@ -31,6 +32,19 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw localError('CANCELLED', 'the call was cancelled', signal.reason);
 }
 
+/** A signal that is aborted with either of them. */
+export function anySignal(signal: AbortSignal, other: AbortSignal | undefined): AbortSignal {
+  return other === undefined ? signal : AbortSignal.any([signal, other]);
+}
+
+/** Resolves when the signal is aborted. */
+export function untilAborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+}
+
 /** Stops waiting for `work` when `signal` is aborted. The work itself goes on, so it should not write. */
 export async function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   throwIfAborted(signal);
@@ -48,28 +62,30 @@ export async function unlessAborted<T>(work: () => Promise<T>, signal: AbortSign
 }
 
 /** @throws ClientError CANCELLED */
-export async function sleep(durationMs: number, signal?: AbortSignal): Promise<void> {
+export async function sleep(durationMs: number, signal?: AbortSignal, clock: Clock = systemClock): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, durationMs);
-  await unlessAborted(() => promise, signal).finally(() => clearTimeout(timer));
+  const timer = clock.setTimer(durationMs, resolve);
+  await unlessAborted(() => promise, signal).finally(() => timer.cancel());
 }
 
 export interface Patience {
   readonly signal?: AbortSignal | undefined;
   /** From this time of `performance.now()` on, an outage is thrown. Default: never. */
   readonly deadlineMs?: number;
+  /** Tells the errors that count as an outage. Default: `isOutage`. */
+  readonly isPassing?: (error: unknown) => boolean;
 }
 
 /** Repeats `attempt`, which must be safe to repeat, for as long as it fails because of an outage. */
 export async function throughOutages<T>(
   attempt: () => Promise<T>,
-  { signal, deadlineMs = Number.POSITIVE_INFINITY }: Patience = {},
+  { signal, deadlineMs = Number.POSITIVE_INFINITY, isPassing = isOutage }: Patience = {},
 ): Promise<T> {
   for (let pauseMs: number = defaults.retryPauseMs; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
     try {
       return await attempt();
     } catch (error) {
-      if (!isOutage(error) || !(performance.now() < deadlineMs)) throw error;
+      if (!isPassing(error) || !(performance.now() < deadlineMs)) throw error;
     }
     // The jitter keeps the clients of a cluster that returns from calling it all at once.
     await sleep(pauseMs * (0.5 + Math.random() / 2), signal);

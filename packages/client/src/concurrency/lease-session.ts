@@ -38,18 +38,26 @@ export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisp
   readonly leaseId: bigint;
   /** Aborted once the lease is lost or the session is closed: stop what the lock protects. */
   readonly signal: AbortSignal;
-  private readonly keepAlive: KeepAlive;
+  private readonly renewalOptions: KeepAliveOptions;
+  private keepAlive: KeepAlive | null = null;
   private readonly aborter = new AbortController();
   private lossError: ClientError | null = null;
   private isOrphaned = false;
 
+  /** @internal */
   constructor(client: Keys, leaseId: bigint, options: KeepAliveOptions) {
     this.client = client;
     this.leaseId = leaseId;
     this.signal = this.aborter.signal;
-    this.keepAlive = client.lease.keepAlive(leaseId, options);
+    this.renewalOptions = options;
+  }
+
+  /** @internal It may be called again. */
+  startRenewals(): void {
+    if (this.keepAlive !== null || this.signal.aborted) return;
+    this.keepAlive = this.client.lease.keepAlive(this.leaseId, this.renewalOptions);
     this.keepAlive.lost.then(
-      () => this.aborter.abort(new Error('the session was closed')),
+      () => this.markClosed(),
       (error: unknown) => {
         this.lossError = asClientError(error);
         this.aborter.abort(this.lossError);
@@ -67,7 +75,7 @@ export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisp
    * lost may still be alive, so it gets one short attempt, whose failure is ignored. It may be called again.
    */
   async close(): Promise<void> {
-    this.keepAlive.stop();
+    this.stopRenewals();
     if (this.loss === null) await this.client.lease.revoke(this.leaseId).catch(unlessGone);
     else if (this.loss.code !== 'LEASE_NOT_FOUND')
       await this.client.lease.revoke(this.leaseId, { timeoutMs: REVOKE_AFTER_LOSS_MS }).catch(() => {});
@@ -76,7 +84,7 @@ export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisp
   /** Stops keeping it alive; the lease runs out by itself. Only an explicit `close` still revokes it. */
   orphan(): void {
     this.isOrphaned = true;
-    this.keepAlive.stop();
+    this.stopRenewals();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -84,6 +92,15 @@ export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisp
     if (this.isOrphaned) return;
     // If the server is unreachable, the lease expires by itself.
     await this.client.rpc.dispose(this.close());
+  }
+
+  private stopRenewals(): void {
+    if (this.keepAlive === null) this.markClosed();
+    else this.keepAlive.stop();
+  }
+
+  private markClosed(): void {
+    this.aborter.abort(new Error('the session was closed'));
   }
 }
 
@@ -96,17 +113,28 @@ export async function openLeaseSession<Keys extends Keyspace>(
   client: Keys,
   options: LeaseSessionOptions = {},
 ): Promise<LeaseSession<Keys>> {
-  const { ttlSec = DEFAULT_TTL_SEC, leaseId, signal } = checkOptions(options, RULES);
+  const { id, deadlineMs } = await grantSessionLease(client, checkOptions(options, RULES));
+  const session = new LeaseSession(client, id, { signal: options.signal, deadlineMs });
+  session.startRenewals();
+  return session;
+}
+
+/** @internal @returns a lease, and until when it is known to last */
+export async function grantSessionLease(
+  client: Keyspace,
+  { ttlSec = DEFAULT_TTL_SEC, leaseId, signal }: LeaseSessionOptions,
+): Promise<{ readonly id: bigint; readonly ttlSec: number; readonly deadlineMs: number }> {
+  const { clock } = client.rpc;
   const call = signal === undefined ? {} : { signal };
-  let sentMs = performance.now();
+  let sentMs = clock.monotonicMs();
   let lease =
     leaseId === undefined
       ? await client.lease.grant(ttlSec, call)
       : await client.lease.keepAliveOnce(leaseId, call);
   // Connecting, logging in or an election may have used up the time that the lease is known to last.
-  if (performance.now() - sentMs > (lease.ttlSec * 1000) / 3) {
-    sentMs = performance.now();
+  if (clock.monotonicMs() - sentMs > (lease.ttlSec * 1000) / 3) {
+    sentMs = clock.monotonicMs();
     lease = await client.lease.keepAliveOnce(lease.id, call);
   }
-  return new LeaseSession(client, lease.id, { signal, deadlineMs: sentMs + lease.ttlSec * 1000 });
+  return { id: lease.id, ttlSec: lease.ttlSec, deadlineMs: sentMs + lease.ttlSec * 1000 };
 }

@@ -17,7 +17,8 @@ import type { Bytes } from '../base/bytes.ts';
 import { checkOptions } from '../base/check-options.ts';
 import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
 import type { LeaseSession } from './lease-session.ts';
-import { QueueEntry, reachHead } from './wait-queue.ts';
+import { QueueEntry } from './queue-entry.ts';
+import { reachHead } from './wait-queue.ts';
 
 /** A lock that is held until `unlock`, the end of its `await using` scope, or the end of its session. */
 export class HeldLock extends QueueEntry implements AsyncDisposable {

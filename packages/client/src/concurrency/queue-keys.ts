@@ -22,10 +22,16 @@ export interface Found {
   readonly revision: number;
 }
 
+/** Some keys of the queue, and the revision at which they were read. */
+export interface Listed {
+  readonly kvs: readonly KeyValue[];
+  readonly revision: number;
+}
+
 export class QueueKeys {
   /** Covers every key whose last part begins like a number. */
   readonly range: KeyRange;
-  private readonly client: Keyspace;
+  readonly client: Keyspace;
   /** It shares no memory with the name, which the caller may reuse while it waits. */
   private readonly prefix: Uint8Array;
 
@@ -45,13 +51,14 @@ export class QueueKeys {
   }
 
   /** The oldest key, which is the holder's. */
-  head(call: CallOptions): Promise<Found> {
-    return this.first('ascend', 0, call);
+  async head(call: CallOptions): Promise<Found> {
+    const { kvs, revision } = await this.first(1, 'ascend', 0, call);
+    return { kv: kvs[0] ?? null, revision };
   }
 
-  /** The key directly ahead of the one that was created at `revision`. */
-  before(revision: number, call: CallOptions): Promise<Found> {
-    return this.first('descend', revision - 1, call);
+  /** The newest `count` keys that were created up to `revision`, the newest first. */
+  upTo(revision: number, count: number, call: CallOptions): Promise<Listed> {
+    return this.first(count, 'descend', revision, call);
   }
 
   private keyEndingIn(suffix: string): Uint8Array {
@@ -60,27 +67,27 @@ export class QueueKeys {
 
   /** @param maxCreateRevision 0 for no limit */
   private async first(
+    limit: number,
     order: 'ascend' | 'descend',
     maxCreateRevision: number,
     call: CallOptions,
-  ): Promise<Found> {
+  ): Promise<Listed> {
     const { client, range } = this;
-    const sorted = { limit: 1, sortBy: 'create', order, maxCreateRevision, ...call } as const;
+    const sorted = { limit, sortBy: 'create', order, maxCreateRevision, ...call } as const;
     const { kvs, header } = await client.kv.range(range, sorted);
     const { revision } = header;
-    if (kvs[0] === undefined || this.includes(kvs[0])) return { kv: kvs[0] ?? null, revision };
+    if (kvs.every((kv) => this.includes(kv))) return { kvs, revision };
     // Each sorted page would cost the server the whole range, so the pages go by key.
-    const sign = order === 'ascend' ? 1 : -1;
-    let best: KeyValue | null = null;
+    const all: KeyValue[] = [];
     try {
-      for await (const kv of client.kv.scan(range, { pageSize: SCAN_PAGE_KEYS, revision, ...call })) {
-        if (!this.includes(kv) || (maxCreateRevision > 0 && kv.createRevision > maxCreateRevision)) continue;
-        if (best === null || sign * kv.createRevision < sign * best.createRevision) best = kv;
-      }
+      for await (const kv of client.kv.scan(range, { pageSize: SCAN_PAGE_KEYS, revision, ...call }))
+        if (this.includes(kv) && (maxCreateRevision === 0 || kv.createRevision <= maxCreateRevision)) all.push(kv);
     } catch (error) {
       if (!isHistoryLost(error)) throw error;
-      return this.first(order, maxCreateRevision, call);
+      return this.first(limit, order, maxCreateRevision, call);
     }
-    return { kv: best, revision };
+    const sign = order === 'ascend' ? 1 : -1;
+    all.sort((one, other) => sign * (one.createRevision - other.createRevision));
+    return { kvs: all.slice(0, limit), revision };
   }
 }

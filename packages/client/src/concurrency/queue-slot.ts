@@ -9,8 +9,11 @@
  * lasts. So the clean-up is then repeated at growing intervals.
  */
 import { idOf } from '../base/bytes.ts';
+import type { Timer } from '../base/clock.ts';
+import type { TxnResult } from '../base/response.ts';
 import { isOutage, throughOutages } from '../base/waiting.ts';
-import { compare, op } from '../kv/txn.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { compare, type Op, op } from '../kv/txn.ts';
 import type { LeaseSession } from './lease-session.ts';
 
 const LATE_WRITE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000];
@@ -18,12 +21,12 @@ const LATE_WRITE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000];
 const slotsBySession = new WeakMap<LeaseSession, Map<string, QueueSlot>>();
 
 /** The caller must use the slot at once, since an unused one is forgotten. */
-export function slotOf(session: LeaseSession, key: Uint8Array): QueueSlot {
+export function slotOf(client: Keyspace, session: LeaseSession, key: Uint8Array): QueueSlot {
   const slots = slotsBySession.get(session) ?? new Map<string, QueueSlot>();
   slotsBySession.set(session, slots);
-  const id = idOf(key);
+  const id = idOf(client.keyPrefix) + idOf(key);
   const slot: QueueSlot =
-    slots.get(id) ?? new QueueSlot(session, key, () => slots.get(id) === slot && slots.delete(id));
+    slots.get(id) ?? new QueueSlot(client, session, key, () => slots.get(id) === slot && slots.delete(id));
   slots.set(id, slot);
   return slot;
 }
@@ -37,6 +40,7 @@ export interface Ticket {
 }
 
 export class QueueSlot {
+  private readonly client: Keyspace;
   private readonly session: LeaseSession;
   private readonly key: Uint8Array;
   private readonly forget: () => void;
@@ -44,9 +48,10 @@ export class QueueSlot {
   private readonly callers = new Set<() => void>();
   private readonly deletions = new Set<Promise<void>>();
   /** Set while the clean-up is still to be repeated. */
-  private lateTimer: ReturnType<typeof setTimeout> | undefined;
+  private lateTimer: Timer | undefined;
 
-  constructor(session: LeaseSession, key: Uint8Array, forget: () => void) {
+  constructor(client: Keyspace, session: LeaseSession, key: Uint8Array, forget: () => void) {
+    this.client = client;
     this.session = session;
     this.key = key;
     this.forget = forget;
@@ -69,15 +74,20 @@ export class QueueSlot {
     return { admitted: promise.then(() => Promise.all(this.deletions)), leave };
   }
 
-  /** Deletes the key that was created at `revision`. @returns whether it still existed */
-  release(revision: number): Promise<boolean> {
-    return this.persist(() => this.delete(revision));
+  /**
+   * Deletes the key that was created at `revision`. It tries again after any error, since the session may
+   * last as long as the program, and nobody else would remove the key.
+   * @param reads run right after the deletion
+   * @returns a result that has succeeded if the key still existed
+   */
+  release(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {
+    return this.persist(() => this.delete(revision, ...reads), () => true);
   }
 
   /** Reads the key first, because a call whose write got no response does not know the revision. */
   async cleanUp(): Promise<void> {
     const deletion = async (): Promise<void> => {
-      const own = await this.session.client.kv.get(this.key);
+      const own = await this.client.kv.get(this.key);
       if (own !== null && own.lease !== 0n) await this.delete(own.createRevision);
     };
     await this.persist(deletion).catch(() => {});
@@ -89,32 +99,31 @@ export class QueueSlot {
   }
 
   private cleanUpLater(round: number): void {
-    clearTimeout(this.lateTimer);
-    this.lateTimer = setTimeout(() => {
+    const onDue = (): void => {
       this.lateTimer = undefined;
       if (this.session.signal.aborted) return;
       if (round + 1 < LATE_WRITE_PAUSES_MS.length) this.cleanUpLater(round + 1);
       // An open call adopts the key or cleans up.
       if (!this.isTaken && this.deletions.size === 0) void this.cleanUp();
-    }, LATE_WRITE_PAUSES_MS[round]);
-    // In a browser, a timer is a number.
-    this.lateTimer.unref?.();
+    };
+    this.lateTimer?.cancel();
+    this.lateTimer = this.client.rpc.clock.setTimer(LATE_WRITE_PAUSES_MS[round]!, onDue, true);
   }
 
   private forgetIfUnused(): void {
     if (!this.isTaken && this.deletions.size === 0 && this.lateTimer === undefined) this.forget();
   }
 
-  private async delete(revision: number): Promise<boolean> {
+  private delete(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {
     const guard = compare.createRevision(this.key, '=', revision);
-    return (await this.session.client.kv.txn().if(guard).do(op.delete(this.key)).commit()).succeeded;
+    return this.client.kv.txn().if(guard).do(op.delete(this.key), ...reads).commit();
   }
 
   /**
    * Returns the outcome of the first attempt; the caller does not wait for the others. They stop with the
    * session, whose lease then takes the key with it.
    */
-  private persist<T>(deletion: () => Promise<T>): Promise<T> {
+  private persist<T>(deletion: () => Promise<T>, isPassing = isOutage): Promise<T> {
     const first = deletion();
     let attempts = 0;
     const finish = (): void => {
@@ -123,6 +132,7 @@ export class QueueSlot {
     };
     const finished = throughOutages(() => (attempts++ === 0 ? first : deletion()), {
       signal: this.session.signal,
+      isPassing,
     }).then(finish, finish);
     this.deletions.add(finished);
     return first;

@@ -1,17 +1,20 @@
-/** `withLock` and `whileLeader`: a lock or leadership for the time of a function, on a session of its own. */
-import { type Bytes, copyBytes } from '../base/bytes.ts';
+/** `withLock` and `whileLeader`: a lock or leadership for the time of a function. */
+import { type Bytes, copyBytes, idOf } from '../base/bytes.ts';
 import { checkOptions, is, type Rules } from '../base/check-options.ts';
+import type { Clock } from '../base/clock.ts';
 import { localError } from '../base/errors.ts';
 import { defaults } from '../base/options.ts';
-import { hasCode, isOutage, sleep, throughOutages, throwIfAborted, unlessAborted } from '../base/waiting.ts';
+import { anySignal, hasCode, isOutage, sleep, throughOutages, throwIfAborted, unlessAborted } from '../base/waiting.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Comparison } from '../kv/txn.ts';
+import type { Agreement } from './agreement.ts';
 import { campaign } from './election.ts';
 import { type LeaseSession, openLeaseSession } from './lease-session.ts';
-import { lock } from './lock.ts';
-import type { QueueEntry } from './wait-queue.ts';
+import { QueueEntry } from './queue-entry.ts';
+import { type Loan, poolOf } from './session-pool.ts';
+import { reachHead } from './wait-queue.ts';
 
-/** What the function of `withLock` gets. */
+/** What the function of `withLock` or `withPermit` gets. */
 export interface LockScope {
   /**
    * True while the lock is held. Pass it to `txn().if` or `transact`, so that a former holder cannot write.
@@ -41,26 +44,70 @@ export interface LeaderOptions extends HoldOptions {
   readonly value?: Bytes | undefined;
 }
 
-const HOLD_RULES: Rules<HoldOptions> = { ttlSec: is.positive, signal: is.signal };
+export interface LockOptions extends HoldOptions {
+  /**
+   * How long to wait for other holders, or for an outage to end. It does not limit the function. With 0, only
+   * what is free now is taken. Default: without limit.
+   */
+  readonly waitMs?: number | undefined;
+}
+
+/** @internal What `withTurn` waits for. */
+export interface Wanted {
+  readonly noun: 'lock' | 'permit';
+  readonly name: Bytes;
+  /** How many may hold it at once. */
+  readonly limit: number;
+  readonly agreement?: Agreement;
+}
+
+interface Held<T> {
+  readonly outcome: PromiseSettledResult<Awaited<T>>;
+  /** `unknown` if the release got no answer. The session was then alive to the end of the work. */
+  readonly ending: 'released' | 'lost' | 'unknown';
+}
+
+/** @internal */
+export const HOLD_RULES: Rules<HoldOptions> = { ttlSec: is.positive, signal: is.signal };
+const LOCK_RULES: Rules<LockOptions> = {
+  ...HOLD_RULES,
+  waitMs: { expected: 'a number of 0 or more', accepts: (value) => typeof value === 'number' && value >= 0 },
+};
 const LEADER_RULES: Rules<LeaderOptions> = { ...HOLD_RULES, value: is.bytes };
 const DEFAULT_TTL_SEC = 10;
+/** How long after `waitMs` the answer may come that the lock is free. A short wait could take none otherwise. */
+const ANSWER_GRACE_MS = 1_000;
 
 /** @internal */
 export async function withLock<T>(
   client: Keyspace,
   name: Bytes,
   work: (held: LockScope) => T | Promise<T>,
-  options: HoldOptions,
+  options: LockOptions,
 ): Promise<T> {
-  const { signal } = checkOptions(options, HOLD_RULES);
+  return withTurn(client, { noun: 'lock', name: copyBytes(name), limit: 1 }, work, options);
+}
+
+/** @internal Holds a place at the head of a queue, on a shared session, while `work` runs. */
+export async function withTurn<T>(
+  client: Keyspace,
+  wanted: Wanted,
+  work: (held: LockScope) => T | Promise<T>,
+  options: LockOptions,
+): Promise<T> {
+  const { ttlSec = DEFAULT_TTL_SEC, signal, waitMs } = checkOptions(options, LOCK_RULES);
   checkOptions({ work }, { work: is.function });
-  const ownName = copyBytes(name);
-  const held = await acquire(client, options, (session) => lock(session, ownName, { signal }));
-  const { outcome, isLost } = await hold(held, signal, work);
+  const { entry, loan } = await (waitMs === undefined
+    ? takeTurn(client, wanted, ttlSec, signal)
+    : within(client.rpc.clock, waitMs, wanted.noun, (overdue, impatience) =>
+        takeTurn(client, wanted, ttlSec, anySignal(overdue, signal), impatience),
+      ));
+  const { outcome, ending } = await hold(entry, signal, work);
+  loan.giveBack(ending !== 'released');
   // An error that the loss has caused, such as an aborted request, would hide it.
-  if (isLost) {
-    const cause: unknown = outcome.status === 'rejected' ? outcome.reason : held.signal.reason;
-    throw localError('LOCK_LOST', 'the lock was lost before the work had ended', cause);
+  if (ending === 'lost') {
+    const cause: unknown = outcome.status === 'rejected' ? outcome.reason : entry.signal.reason;
+    throw localError('LOCK_LOST', `the ${wanted.noun} was lost before the work had ended`, cause);
   }
   if (outcome.status === 'rejected') throw outcome.reason;
   return outcome.value;
@@ -76,29 +123,27 @@ export async function whileLeader(
   const { signal, value = '' } = checkOptions(options, LEADER_RULES);
   checkOptions({ work }, { work: is.function });
   const [ownName, ownValue] = [copyBytes(name), copyBytes(value)];
-  try {
-    for (;;) {
-      const leadership = await acquire(client, options, (session) =>
-        campaign(session, ownName, ownValue, { signal }),
-      );
-      const { outcome, isLost } = await hold(leadership, signal, (scope) =>
-        work({ ...scope, proclaim: (next) => leadership.proclaim(next) }),
-      );
-      if (!isLost && outcome.status === 'fulfilled') return;
-      if (!isLost && outcome.status === 'rejected' && !isOutage(outcome.reason)) throw outcome.reason;
-      await sleep(defaults.retryPauseMs, signal);
-    }
-  } catch (error) {
-    if (!signal?.aborted) throw error;
-  }
+  await withSessions(client, options, async (session) => {
+    const leadership = await campaign(session, ownName, ownValue, { signal });
+    const { outcome, ending } = await hold(leadership, signal, (scope) =>
+      work({ ...scope, proclaim: (next) => leadership.proclaim(next) }),
+    );
+    if (ending === 'lost') return 'again';
+    if (outcome.status === 'fulfilled') return 'done';
+    return isOutage(outcome.reason) ? 'again' : { error: outcome.reason };
+  });
 }
 
-/** Opens sessions until one lasts to the head of the queue. */
-async function acquire<Entry extends QueueEntry>(
+/**
+ * @internal Runs `attempt` on a session of its own, and again on a new one if it asks for that or fails
+ * because the session has ended. It resolves when the signal is aborted.
+ * @param attempt returns an error that is to be thrown whatever its code
+ */
+export async function withSessions(
   client: Keyspace,
   { ttlSec = DEFAULT_TTL_SEC, signal }: HoldOptions,
-  join: (session: LeaseSession) => Promise<Entry>,
-): Promise<Entry> {
+  attempt: (session: LeaseSession) => Promise<'again' | 'done' | { readonly error: unknown }>,
+): Promise<void> {
   const open = async (): Promise<LeaseSession> => {
     throwIfAborted(signal);
     // A session would take the signal as the order to stop its renewals, while the function may still run.
@@ -108,32 +153,95 @@ async function acquire<Entry extends QueueEntry>(
       throw error;
     });
   };
-  for (;;) {
-    let session: LeaseSession | undefined;
+  const once = async (): ReturnType<typeof attempt> => {
     try {
-      session = await throughOutages(open, { signal });
-      return await join(session);
+      await using session = await throughOutages(open, { signal });
+      return await attempt(session);
     } catch (error) {
-      await session?.[Symbol.asyncDispose]();
-      if (!hasCode(error, 'SESSION_EXPIRED', 'LEASE_NOT_FOUND')) throw error;
+      return isSessionEnd(error) ? 'again' : { error };
     }
+  };
+  while (!signal?.aborted) {
+    const result = await once();
+    if (result === 'done' || signal?.aborted) return;
+    if (result !== 'again') throw result.error;
+    await sleep(defaults.retryPauseMs);
   }
 }
 
-/** Runs `work`, and then ends the entry and its session. */
+/** Borrows sessions until one lasts to the head of the queue. */
+async function takeTurn(
+  client: Keyspace,
+  { name, limit, agreement }: Wanted,
+  ttlSec: number,
+  signal: AbortSignal | undefined,
+  impatience?: AbortSignal,
+): Promise<{ readonly entry: QueueEntry; readonly loan: Loan }> {
+  const queue = `${idOf(client.keyPrefix)}${idOf(name)} ${limit}`;
+  const attempt = async () => {
+    throwIfAborted(signal);
+    const loan = poolOf(client).lend(queue, limit, ttlSec);
+    try {
+      const session = await (signal ? unlessAborted(() => loan.session, signal) : loan.session);
+      const request = { client, name, value: '', limit, agreement, line: loan.line, signal, impatience, waits: true };
+      return { entry: new QueueEntry((await reachHead(session, request))!), loan };
+    } catch (error) {
+      loan.giveBack(!hasCode(error, 'CANCELLED'));
+      throw error;
+    }
+  };
+  return throughOutages(attempt, { signal, isPassing: (error) => isOutage(error) || isSessionEnd(error) });
+}
+
+/**
+ * @param wait gets a signal for the end of the grace, after which it is left to clean up by itself, and one
+ *   for the end of `waitMs`
+ * @throws ClientError WAIT_TIMED_OUT
+ */
+async function within<T>(
+  clock: Clock,
+  waitMs: number,
+  noun: string,
+  wait: (overdue: AbortSignal, impatience: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const [overdue, impatience] = [new AbortController(), new AbortController()];
+  const timeout = Symbol('timeout');
+  let timer = clock.setTimer(waitMs, () => {
+    timer = clock.setTimer(ANSWER_GRACE_MS, () => overdue.abort(timeout));
+    impatience.abort(timeout);
+  });
+  try {
+    return await unlessAborted(() => wait(overdue.signal, impatience.signal), overdue.signal);
+  } catch (error) {
+    if (!hasCode(error, 'CANCELLED') || error.cause !== timeout) throw error;
+    throw localError('WAIT_TIMED_OUT', `the ${noun} was not free within ${waitMs} ms`);
+  } finally {
+    timer.cancel();
+  }
+}
+
+function isSessionEnd(error: unknown): boolean {
+  return hasCode(error, 'SESSION_EXPIRED', 'LEASE_NOT_FOUND');
+}
+
+/** Runs `work`, and then ends the entry. */
 async function hold<T>(
   entry: QueueEntry,
   outer: AbortSignal | undefined,
   work: (scope: LockScope) => T | Promise<T>,
-): Promise<{ outcome: PromiseSettledResult<Awaited<T>>; isLost: boolean }> {
-  await using _session = entry.session;
-  const signal = outer === undefined ? entry.signal : AbortSignal.any([entry.signal, outer]);
-  const [outcome] = await Promise.allSettled([
-    Promise.try(work, { guard: entry.guard, signal, revision: entry.revision }),
-  ]);
-  if (entry.signal.aborted) return { outcome, isLost: true };
-  // The news of a loss may still be on its way. Without an answer, the session was alive to the end.
-  const leaving = entry.leave().catch(() => true);
-  const wasHeld = await unlessAborted(() => leaving, outer).catch(() => true);
-  return { outcome, isLost: !wasHeld };
+): Promise<Held<T>> {
+  const scope = { guard: entry.guard, signal: anySignal(entry.signal, outer), revision: entry.revision };
+  const [outcome] = await Promise.allSettled([Promise.try(work, scope)]);
+  if (entry.signal.aborted) return { outcome, ending: 'lost' };
+  // The news of a loss may still be on its way.
+  const leaving = entry.leave();
+  const answered = outer === undefined ? leaving : unlessAborted(() => leaving, outer);
+  leaving.catch(() => {});
+  try {
+    return { outcome, ending: (await answered) ? 'released' : 'lost' };
+  } catch {
+    // A program that is being stopped may close its client next, so a cluster that works gets a moment.
+    if (outer?.aborted) await entry.session.client.rpc.dispose(leaving);
+    return { outcome, ending: 'unknown' };
+  }
 }

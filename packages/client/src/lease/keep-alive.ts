@@ -13,6 +13,7 @@ import {
   services,
 } from '@quorate/proto';
 import { toCount } from '../base/bytes.ts';
+import type { Timer } from '../base/clock.ts';
 import { asClientError, ClientError, forCaller, localError, timedOut } from '../base/errors.ts';
 import { defaults } from '../base/options.ts';
 import { type Header, toHeader } from '../base/response.ts';
@@ -154,7 +155,7 @@ export class KeepAliveHub {
   private rejectedTokens = 0;
   /** The last failure since the last response. */
   private lastFailure: ClientError | undefined;
-  private timer: ReturnType<typeof setTimeout> | undefined;
+  private timer: Timer | undefined;
   private wakeMs = Number.POSITIVE_INFINITY;
 
   constructor(rpc: RpcClient, requireLeader: boolean) {
@@ -173,7 +174,7 @@ export class KeepAliveHub {
       return;
     }
     if (!this.stream) void this.open();
-    this.wakeAt(this.tend(lease, performance.now()));
+    this.wakeAt(this.tend(lease, this.rpc.clock.monotonicMs()));
   }
 
   remove(lease: KeepAliveState): void {
@@ -188,7 +189,7 @@ export class KeepAliveHub {
   /** Sends due renewals, fails expired leases, and sets the timer for the next of either. */
   private run(): void {
     this.stopTimer();
-    const now = performance.now();
+    const now = this.rpc.clock.monotonicMs();
     const restedMs = now + SWEEP_PAUSE_MS_PER_LEASE * this.leases.size;
     let wakeMs = Number.POSITIVE_INFINITY;
     // In an outage, leases expire by the thousand, and an error for each would delay the last reports.
@@ -225,14 +226,14 @@ export class KeepAliveHub {
   /** Sets the timer, unless it is due earlier. */
   private wakeAt(wakeMs: number): void {
     if (wakeMs >= this.wakeMs) return;
-    clearTimeout(this.timer);
+    this.timer?.cancel();
     this.wakeMs = wakeMs;
-    const delayMs = Math.max(0, wakeMs - performance.now());
-    this.timer = setTimeout(() => this.run(), Math.min(delayMs + 1, 60_000));
+    const delayMs = Math.max(0, wakeMs - this.rpc.clock.monotonicMs());
+    this.timer = this.rpc.clock.setTimer(Math.min(delayMs + 1, 60_000), () => this.run());
   }
 
   private stopTimer(): void {
-    clearTimeout(this.timer);
+    this.timer?.cancel();
     this.wakeMs = Number.POSITIVE_INFINITY;
   }
 
@@ -312,7 +313,7 @@ export class KeepAliveHub {
       this.rejectedTokens = 0;
       this.lastFailure = undefined;
       // Leaving discards the responses on their way, so a slow server gets twice its last round trip.
-      const now = performance.now();
+      const now = this.rpc.clock.monotonicMs();
       this.silentFromMs = now + Math.max(defaults.keepAliveRetryMs, 2 * (now - sentMs));
       if (!lease.ended) lease.onResponse(response, sentMs);
       if (!lease.ended && this.suspects.size === 0) this.wakeAt(this.tend(lease, now));

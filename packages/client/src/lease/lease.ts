@@ -92,7 +92,7 @@ export class Leases {
     checkOptions(options, KEEP_ALIVE_RULES);
     const { settings } = this.rpc;
     const hub = this.hubFor(options.requireLeader ?? settings.requireLeader);
-    const deadlineMs = options.deadlineMs ?? performance.now() + settings.callTimeoutMs;
+    const deadlineMs = options.deadlineMs ?? this.rpc.clock.monotonicMs() + settings.callTimeoutMs;
     // An untyped caller's bad id must fail here, and not in the timer that renews all leases.
     // Answers are matched by their id, which is signed.
     const keepAlive = new KeepAliveState(
@@ -111,7 +111,7 @@ export class Leases {
     const keepAlive = this.keepAlive(id, {
       signal,
       requireLeader,
-      deadlineMs: performance.now() + timeoutMs,
+      deadlineMs: this.rpc.clock.monotonicMs() + timeoutMs,
     });
     try {
       for await (const renewal of keepAlive) return printable({ id, ...renewal });

@@ -6,6 +6,7 @@
  */
 import { type Init, type MethodDescriptor, services, type UnaryMethod } from '@quorate/proto';
 import { type ReportEnd, reportStart } from '../base/call-hook.ts';
+import type { Clock } from '../base/clock.ts';
 import { asClientError, ClientError, localError } from '../base/errors.ts';
 import { type CallOptions, defaults, type Settings } from '../base/options.ts';
 import { Dispatcher, Job } from './dispatcher.ts';
@@ -46,6 +47,7 @@ export interface RpcStreamListener<R> {
 export class RpcClient {
   readonly settings: Settings;
   readonly endpoints: Endpoints;
+  readonly clock: Clock;
   /** The highest revision that a response has named. */
   highestRevision = 0n;
   private readonly tokens: TokenCache;
@@ -57,6 +59,7 @@ export class RpcClient {
 
   constructor(settings: Settings, transport: Transport) {
     this.settings = settings;
+    this.clock = settings.clock;
     this.endpoints = new Endpoints(settings, transport);
     this.tokens = new TokenCache(settings.auth, (name, password) => this.sharedLogin(name, password));
     this.dispatcher = new Dispatcher(this.endpoints, this.tokens, settings.callTimeoutMs);
