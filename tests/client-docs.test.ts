@@ -12,10 +12,13 @@ import { complaints } from './compile.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 
-test('the examples of the guide compile and run', async () => {
+test.each([
+  ['client/guide.md', /^blue .*put config\/size large\n.*visits: 1.*Ann\nnull\nhost-1\n$/s],
+  ['replicas.md', /^99 left$.*name: 'api', keys: 1/ms],
+])('the examples of %s compile and run', async (page, printed) => {
   const server = await startQuorate();
   onTestFinished(() => server.stop());
-  const blocks = readFileSync(join(ROOT, 'docs/client/guide.md'), 'utf8').matchAll(/^```ts\n(.*?)^```/gms);
+  const blocks = readFileSync(join(ROOT, 'docs', page), 'utf8').matchAll(/^```ts\n(.*?)^```/gms);
   const program = Array.from(blocks, ([, code]) => code).join('');
   using folder = mkdtempDisposableSync(join(tmpdir(), 'quorate-client-guide-'));
   writeFileSync(join(folder.path, 'guide.mts'), program.replace('127.0.0.1:2379', server.endpoint));
@@ -29,7 +32,7 @@ test('the examples of the guide compile and run', async () => {
   expect(complaints(folder.path, ['guide.mts'], options)).toEqual([]);
   const args = ['--conditions=@quorate/source', 'guide.mts'];
   const output = execFileSync(process.execPath, args, { cwd: folder.path, encoding: 'utf8' });
-  expect(output).toMatch(/^blue .*put config\/size large\n.*visits: 1.*Ann\nnull\nhost-1\n$/s);
+  expect(output).toMatch(printed);
 });
 
 test('the reference has every export with its docstring, and no internals', () => {

@@ -1,12 +1,13 @@
 /** A shop's order service. Any number of copies can run at once. */
-import { setInterval } from 'node:timers/promises';
-import { type Client, connect, type LeaderScope, prefix, toText } from '@quorate/client';
+import { crc32 } from 'node:zlib';
+import { type Client, connect, prefix, type ShardScope, type TickScope, toText } from '@quorate/client';
 import { type Job, Queue } from '@quorate/client/recipes';
 import Fastify, { type FastifyInstance } from 'fastify';
 import * as v from 'valibot';
 
 const Order = v.object({ item: v.string(), shipped: v.boolean() });
 type Ship = (id: string) => Promise<void>;
+const WAREHOUSES = 4;
 
 export async function createService(client: Client, ship: Ship): Promise<FastifyInstance> {
   const shop = client.namespace('shop/');
@@ -14,34 +15,43 @@ export async function createService(client: Client, ship: Ship): Promise<Fastify
   const { signal } = stopping;
   const config = await shop.view(prefix('config/'), { signal });
   const orders = shop.collection('orders/', { schema: Order });
-  const shipments = new Queue(shop, 'shipments');
+  const shipments = Array.from({ length: WAREHOUSES }, (_, at) => new Queue(shop, `shipments-${at}`));
+  const limiter = shop.rateLimiter('orders', { limit: 100, perMs: 60_000 });
   const app = Fastify({ logger: { level: 'warn' } });
   const onError = (error: unknown): void => app.log.error(error);
+  const onMissed = (ticks: object): void => app.log.warn(ticks, 'reports were missed');
 
   app.get('/report', async () => (await shop.kv.get('report'))?.json() ?? { open: 0 });
-  app.put<{ Params: { id: string; item: string } }>('/orders/:id/:item', async ({ params }, reply) => {
+  app.put<{ Params: { id: string; item: string } }>('/orders/:id/:item', async ({ params, ip }, reply) => {
     if (config.get('config/closed')?.text === 'true') return reply.code(503).send();
+    const { allowed, retryAfterMs } = await limiter.take(ip);
+    if (!allowed)
+      return reply
+        .code(429)
+        .header('retry-after', Math.ceil(retryAfterMs / 1000))
+        .send();
     await shop.transact(async (transaction) => {
       if (await transaction.get(`orders/${params.id}`)) return;
       transaction.put(`orders/${params.id}`, JSON.stringify({ item: params.item, shipped: false }));
-      await shipments.push(params.id, { transaction });
+      await shipments[crc32(params.item) % WAREHOUSES]!.push(params.id, { transaction });
     });
     return orders.get(params.id);
   });
 
   async function shipOrder({ value }: Job): Promise<void> {
-    await ship(toText(value));
+    await shop.withPermit('carrier', 5, () => ship(toText(value)));
     await orders.update(toText(value), (order) => order && { ...order, shipped: true });
   }
-  async function report({ guard, signal: leading }: LeaderScope): Promise<void> {
-    for await (const _ of setInterval(1_000, null, { signal: leading })) {
-      const open = (await orders.list()).filter(({ value }) => !value.shipped).length;
-      await shop.transact((tx) => tx.put('report', JSON.stringify({ open })), { guard });
-    }
+  function runWarehouse({ shard, signal: owned }: ShardScope): Promise<void> {
+    return shipments[shard]!.consume(shipOrder, { concurrency: 10, onError, signal: owned });
+  }
+  async function report({ guard }: TickScope): Promise<void> {
+    const open = (await orders.list()).filter(({ value }) => !value.shipped).length;
+    await shop.transact((tx) => tx.put('report', JSON.stringify({ open })), { guard });
   }
   const jobs = [
-    shipments.consume(shipOrder, { concurrency: 10, onError, signal }).catch(onError),
-    shop.whileLeader('reporter', report, { signal }).catch(onError),
+    shop.shards('warehouses', WAREHOUSES, runWarehouse, { onError, signal }).catch(onError),
+    shop.schedule('report', '* * * * * *', report, { onMissed, onError, signal }).catch(onError),
   ];
   return app.addHook('onClose', async () => {
     stopping.abort();

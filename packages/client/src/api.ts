@@ -55,8 +55,14 @@ export type {
 export { campaign, Leadership, leader, observe } from './concurrency/election.ts';
 export { LeaseSession, type LeaseSessionOptions, openLeaseSession } from './concurrency/lease-session.ts';
 export { HeldLock, lock, tryLock } from './concurrency/lock.ts';
-export type { HoldOptions, LeaderOptions, LeaderScope, LockOptions, LockScope } from './concurrency/scopes.ts';
 export { QueueEntry } from './concurrency/queue-entry.ts';
+export type {
+  HoldOptions,
+  LeaderOptions,
+  LeaderScope,
+  LockOptions,
+  LockScope,
+} from './concurrency/scopes.ts';
 export type { Client, ConnectTarget } from './connect.ts';
 export type {
   Codec,
@@ -82,6 +88,10 @@ export { type Comparison, compare, type Op, op, type Relation, type Txn, type Ty
 export type { KeepAlive, KeepAliveOptions, Renewal } from './lease/keep-alive.ts';
 export type { LeaseGrant, LeaseInfo, Leases } from './lease/lease.ts';
 export type { Namespace } from './namespace.ts';
+export type { Rate } from './recipes/rate-limit/ledger.ts';
+export type { RateDecision, RateLimiter } from './recipes/rate-limit/rate-limiter.ts';
+export type { MissedTicks, ScheduleOptions, TickScope } from './recipes/schedule/schedule.ts';
+export type { ShardScope, ShardsOptions } from './recipes/shards/shards.ts';
 export type { ConnectionState, EndpointState } from './rpc/endpoints.ts';
 export { isUnsupported } from './rpc/own-service.ts';
 export type { CallKind } from './rpc/rpc-client.ts';

@@ -20,6 +20,7 @@ export {
   type Reading,
 } from './recipes/procedures.ts';
 export { itemToJson } from './recipes/queue/json.ts';
+export { admit, formatLedger, isValidRate, parseLedger } from './recipes/rate-limit/ledger.ts';
 export {
   checkTarget,
   type HealthRecord,

@@ -5,9 +5,9 @@ import type { AbortOptions } from './base/options.ts';
 import { printable } from './base/printable.ts';
 import { type KeySelector, toRange } from './base/range.ts';
 import {
-  type HoldOptions,
   type LeaderOptions,
   type LeaderScope,
+  type LockOptions,
   type LockScope,
   whileLeader,
   withLock,
@@ -19,6 +19,11 @@ import type { Keyspace } from './keyspace/keyspace.ts';
 import { KeyPrefix } from './kv/key-prefix.ts';
 import { Kv } from './kv/kv.ts';
 import type { Leases } from './lease/lease.ts';
+import { withPermit } from './recipes/permits.ts';
+import type { Rate } from './recipes/rate-limit/ledger.ts';
+import { RateLimiter } from './recipes/rate-limit/rate-limiter.ts';
+import type { ScheduleOptions, TickScope } from './recipes/schedule/schedule.ts';
+import { type ShardScope, type ShardsOptions, shards } from './recipes/shards/shards.ts';
 import type { RpcClient } from './rpc/rpc-client.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
 
@@ -78,10 +83,61 @@ export abstract class Namespace implements Keyspace {
   /**
    * Waits for a lock, through any outage, and holds it while `work` runs once.
    * @returns what `work` returned
-   * @throws what `work` throws; ClientError LOCK_LOST if the lock was lost before `work` had ended
+   * @throws what `work` throws; ClientError LOCK_LOST if the lock was lost before `work` had ended, or
+   *   WAIT_TIMED_OUT
    */
-  withLock<T>(name: Bytes, work: (held: LockScope) => T | Promise<T>, options: HoldOptions = {}): Promise<T> {
+  withLock<T>(name: Bytes, work: (held: LockScope) => T | Promise<T>, options: LockOptions = {}): Promise<T> {
     return withLock(this, name, work, options);
+  }
+
+  /**
+   * Like `withLock`, but up to `limit` callers hold it at once. They are served in the order of their
+   * arrival.
+   * @throws as `withLock` does; ClientError INVALID_ARGUMENT while other callers use another `limit`
+   */
+  withPermit<T>(
+    name: string,
+    limit: number,
+    work: (held: LockScope) => T | Promise<T>,
+    options: LockOptions = {},
+  ): Promise<T> {
+    return withPermit(this, name, limit, work, options);
+  }
+
+  /** Admits at most `limit` calls for each key within any `perMs`, counted over all programs. */
+  rateLimiter(name: string, rate: Rate): RateLimiter {
+    return new RateLimiter(this, name, rate);
+  }
+
+  /**
+   * Runs `work` at each tick of a cron expression, in one of the programs that make this call. Ticks never
+   * overlap, and one whose runner died is run again. It resolves when the signal is aborted and `work` has
+   * ended.
+   */
+  async schedule(
+    name: string,
+    cron: string,
+    work: (tick: TickScope) => unknown,
+    options: ScheduleOptions = {},
+  ): Promise<void> {
+    // Its two libraries would slow down the start of every program.
+    const { schedule } = await import('./recipes/schedule/schedule.ts');
+    return schedule(this, name, cron, work, options);
+  }
+
+  /**
+   * Divides `count` shards evenly among the programs that make this call, and runs `work` for each that this
+   * one owns. A shard moves once `work` has ended after its signal. It resolves when the caller's signal is
+   * aborted and all `work` has ended.
+   * @throws ClientError INVALID_ARGUMENT while other callers use another `count`
+   */
+  shards(
+    name: string,
+    count: number,
+    work: (owned: ShardScope) => unknown,
+    options: ShardsOptions = {},
+  ): Promise<void> {
+    return shards(this, name, count, work, options);
   }
 
   /**

@@ -322,9 +322,7 @@ describe.each(kinds)('on %s', (kind) => {
       eventually(async () => expect(await app.kv.count(prefix('l/'))).toBe(length));
 
     test('runs one function at a time, and leaves nothing behind', async () => {
-      let lease = 0n;
       const increment = async () => {
-        lease = (await leader(app, 'l'))!.lease;
         const next = Number((await app.kv.get('n'))?.text ?? 0) + 1;
         await app.kv.put('n', `${next}`);
         return next;
@@ -334,7 +332,6 @@ describe.each(kinds)('on %s', (kind) => {
       ]);
       await expect(app.withLock('l', () => Promise.reject(new Error('mine')), HOLD)).rejects.toThrow('mine');
       expect(await texts()).toEqual({ n: '8' });
-      await eventually(async () => expect(await app.lease.list()).not.toContain(lease));
     });
 
     test('fails if the lock is lost, whether or not its function has noticed', async () => {

@@ -288,6 +288,8 @@ describe.each(kinds)('on %s', (kind) => {
     await using mine = await session();
     const old = await lock(mine, 'inherited');
     await old.unlock();
+    await using other = await session();
+    await lock(other, 'inherited');
     const aborter = new AbortController();
     let second: Promise<unknown> | undefined;
     duringNextRead(() => {
@@ -299,7 +301,7 @@ describe.each(kinds)('on %s', (kind) => {
     await expect(tryLock(mine, 'inherited')).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
     aborter.abort();
     await expect(second).rejects.toMatchObject({ code: 'CANCELLED' });
-    await waiters('inherited', 0);
+    await waiters('inherited', 1);
   });
 
   test('a call that gets no response does not wait for its clean-up', async () => {
@@ -370,9 +372,11 @@ describe.each(kinds)('on %s', (kind) => {
 
   test('a tryLock whose read fails leaves no key', async () => {
     await using mine = await session();
+    await using other = await session();
+    await lock(other, 'unread');
     duringNextRead(() => Promise.reject(localError('DEADLINE_EXCEEDED', 'too late')));
     await expect(tryLock(mine, 'unread')).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
-    await waiters('unread', 0);
+    await waiters('unread', 1);
   });
 
   test('the key of a failed call is deleted even if the first attempts are lost', async () => {
@@ -420,9 +424,14 @@ describe.each(kinds)('on %s', (kind) => {
     async (code) => {
       await using mine = await session();
       const noLeader = fromStatus(GrpcStatus.UNAVAILABLE, errorFacts[code].message);
-      const range = vi.spyOn(client.kv, 'range').mockRejectedValueOnce(noLeader);
+      await using other = await session();
+      const held = await lock(other, 'leaderless');
+      const range = vi.spyOn(client.kv, 'range').mockImplementationOnce(async () => {
+        await held.unlock();
+        throw noLeader;
+      });
       await lock(mine, 'leaderless');
-      expect(range.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true, true]);
+      expect(range.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true]);
     },
   );
 

@@ -314,6 +314,8 @@ export interface WriteTransaction {
   annotation: Uint8Array;
   /** Number of key changes so far (puts, tombstones). */
   readonly changeCount: number;
+  /** The leases that have lost a key so far, up to the first 50,000. One may be named several times. */
+  readonly detachedLeases: readonly bigint[];
   /** Whether `run` has suspended this transaction, and expects the same steps again. */
   readonly isResumed: boolean;
   meter: KeyMeter | null;

@@ -1,4 +1,6 @@
-/** The one source of time for leases, sessions, locks and the recipes on them, so that a test can drive it. */
+/**
+ * The one source of time for leases, sessions, locks and the recipes on them, so that a test can drive it.
+ */
 
 export interface Timer {
   cancel(): void;

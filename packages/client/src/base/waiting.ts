@@ -62,7 +62,11 @@ export async function unlessAborted<T>(work: () => Promise<T>, signal: AbortSign
 }
 
 /** @throws ClientError CANCELLED */
-export async function sleep(durationMs: number, signal?: AbortSignal, clock: Clock = systemClock): Promise<void> {
+export async function sleep(
+  durationMs: number,
+  signal?: AbortSignal,
+  clock: Clock = systemClock,
+): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = clock.setTimer(durationMs, resolve);
   await unlessAborted(() => promise, signal).finally(() => timer.cancel());

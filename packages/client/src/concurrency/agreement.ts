@@ -35,7 +35,9 @@ export class Agreement {
 
   /** @param result of a transaction that has run the `reads` */
   disagreement({ responses }: TxnResult): ClientError {
-    const [other] = responses.slice(-2).flatMap((response) => (response.kind === 'range' ? response.kvs : []));
+    const [other] = responses
+      .slice(-2)
+      .flatMap((response) => (response.kind === 'range' ? response.kvs : []));
     const [theirs = ''] = other?.name.slice(this.folder.length + 1).split('/') ?? [];
     return localError('INVALID_ARGUMENT', this.describe(theirs));
   }

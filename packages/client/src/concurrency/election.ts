@@ -12,8 +12,8 @@ import { eventsAfter, readWithLeader } from '../keyspace/following.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { op } from '../kv/txn.ts';
 import type { LeaseSession } from './lease-session.ts';
-import { QueueKeys } from './queue-keys.ts';
 import { QueueEntry } from './queue-entry.ts';
+import { QueueKeys } from './queue-keys.ts';
 import { reachHead } from './wait-queue.ts';
 
 /** It lasts until `resign`, the end of its `await using` scope, or the end of its session. */

@@ -78,7 +78,9 @@ export class QueueEntry {
 
   private async release(reason: unknown): Promise<boolean> {
     const { session, queue, limit, place, key } = this.head;
-    const reads = place?.hasSuccessor() ? [op.get(queue.range, { limit, sortBy: 'create', order: 'ascend', keysOnly: true })] : [];
+    const reads = place?.hasSuccessor()
+      ? [op.get(queue.range, { limit, sortBy: 'create', order: 'ascend', keysOnly: true })]
+      : [];
     const deletion = slotOf(queue.client, session, key).release(this.revision, ...reads);
     this.end(reason);
     try {
@@ -116,9 +118,11 @@ export class QueueEntry {
     const { key, signal } = this;
     const { queue, seenRevision } = this.head;
     // The record of a deletion has no create revision and no lease, so it is no entry.
-    const isEntry = (kv: KeyValue | undefined): boolean => kv?.createRevision === this.revision && queue.includes(kv);
+    const isEntry = (kv: KeyValue | undefined): boolean =>
+      kv?.createRevision === this.revision && queue.includes(kv);
     for (let revision = seenRevision; !signal.aborted;) {
-      for await (const { kv } of eventsAfter(queue.client, key, revision, { signal })) if (!isEntry(kv)) return;
+      for await (const { kv } of eventsAfter(queue.client, key, revision, { signal }))
+        if (!isEntry(kv)) return;
       const { kvs, header } = await readWithLeader((call) => queue.client.kv.range(key, call), signal);
       if (!isEntry(kvs[0])) return;
       revision = header.revision;

@@ -81,7 +81,8 @@ export class QueueKeys {
     const all: KeyValue[] = [];
     try {
       for await (const kv of client.kv.scan(range, { pageSize: SCAN_PAGE_KEYS, revision, ...call }))
-        if (this.includes(kv) && (maxCreateRevision === 0 || kv.createRevision <= maxCreateRevision)) all.push(kv);
+        if (this.includes(kv) && (maxCreateRevision === 0 || kv.createRevision <= maxCreateRevision))
+          all.push(kv);
     } catch (error) {
       if (!isHistoryLost(error)) throw error;
       return this.first(limit, order, maxCreateRevision, call);

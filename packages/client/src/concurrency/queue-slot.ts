@@ -81,7 +81,10 @@ export class QueueSlot {
    * @returns a result that has succeeded if the key still existed
    */
   release(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {
-    return this.persist(() => this.delete(revision, ...reads), () => true);
+    return this.persist(
+      () => this.delete(revision, ...reads),
+      () => true,
+    );
   }
 
   /** Reads the key first, because a call whose write got no response does not know the revision. */
@@ -116,7 +119,11 @@ export class QueueSlot {
 
   private delete(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {
     const guard = compare.createRevision(this.key, '=', revision);
-    return this.client.kv.txn().if(guard).do(op.delete(this.key), ...reads).commit();
+    return this.client.kv
+      .txn()
+      .if(guard)
+      .do(op.delete(this.key), ...reads)
+      .commit();
   }
 
   /**

@@ -4,7 +4,15 @@ import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import type { Clock } from '../base/clock.ts';
 import { localError } from '../base/errors.ts';
 import { defaults } from '../base/options.ts';
-import { anySignal, hasCode, isOutage, sleep, throughOutages, throwIfAborted, unlessAborted } from '../base/waiting.ts';
+import {
+  anySignal,
+  hasCode,
+  isOutage,
+  sleep,
+  throughOutages,
+  throwIfAborted,
+  unlessAborted,
+} from '../base/waiting.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Comparison } from '../kv/txn.ts';
 import type { Agreement } from './agreement.ts';
@@ -75,7 +83,9 @@ const LOCK_RULES: Rules<LockOptions> = {
 };
 const LEADER_RULES: Rules<LeaderOptions> = { ...HOLD_RULES, value: is.bytes };
 const DEFAULT_TTL_SEC = 10;
-/** How long after `waitMs` the answer may come that the lock is free. A short wait could take none otherwise. */
+/**
+ * How long after `waitMs` the answer may come that the lock is free. A short wait could take none otherwise.
+ */
 const ANSWER_GRACE_MS = 1_000;
 
 /** @internal */
@@ -183,7 +193,17 @@ async function takeTurn(
     const loan = poolOf(client).lend(queue, limit, ttlSec);
     try {
       const session = await (signal ? unlessAborted(() => loan.session, signal) : loan.session);
-      const request = { client, name, value: '', limit, agreement, line: loan.line, signal, impatience, waits: true };
+      const request = {
+        client,
+        name,
+        value: '',
+        limit,
+        agreement,
+        line: loan.line,
+        signal,
+        impatience,
+        waits: true,
+      };
       return { entry: new QueueEntry((await reachHead(session, request))!), loan };
     } catch (error) {
       loan.giveBack(!hasCode(error, 'CANCELLED'));

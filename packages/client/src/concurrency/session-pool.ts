@@ -64,7 +64,10 @@ export class SessionPool {
   lend(queue: string, limit: number, ttlSec: number): Loan {
     const nowMs = this.client.rpc.clock.monotonicMs();
     const fits = (each: Pooled): boolean =>
-      each.ttlSec === ttlSec && nowMs < each.retiresMs && each.queues.size < MAX_CALLERS && !each.queues.has(queue);
+      each.ttlSec === ttlSec &&
+      nowMs < each.retiresMs &&
+      each.queues.size < MAX_CALLERS &&
+      !each.queues.has(queue);
     const pooled = this.sessions.values().find(fits) ?? this.open(ttlSec);
     pooled.queues.add(queue);
     const shared = this.lines.getOrInsertComputed(queue, () => ({ line: new LocalLine(limit), loans: 0 }));

@@ -72,7 +72,8 @@ export async function reachHead(session: LeaseSession, request: Request): Promis
     joined = await (waits ? throughOutages(join, { signal: either }) : join());
     const { createRevision } = joined;
     place = request.line?.enter(createRevision);
-    const seenRevision = joined.seenRevision ?? (await awaitTurn(queue, createRevision, place, request, either));
+    const seenRevision =
+      joined.seenRevision ?? (await awaitTurn(queue, createRevision, place, request, either));
     if (seenRevision === null) return await leave().then(() => null);
     throwIfAborted(either);
     return { session, queue, limit, ticket, place, key, createRevision, seenRevision };
@@ -112,7 +113,8 @@ async function enqueue(
   const [read] = result.responses;
   if (read?.kind !== 'range') throw localError('BAD_RESPONSE', 'a transaction lacks a range response');
   const { revision } = result.header;
-  if (result.succeeded) return { createRevision: revision, seenRevision: read.count < limit ? revision : null };
+  if (result.succeeded)
+    return { createRevision: revision, seenRevision: read.count < limit ? revision : null };
   const [found] = read.kvs;
   if (found === undefined)
     throw agreement?.disagreement(result) ?? localError('BAD_RESPONSE', 'a key that exists was not found');

@@ -136,13 +136,13 @@ class Run implements Transaction {
   async commit(guard: Comparison | undefined): Promise<boolean> {
     // Reads at one revision are serializable as they are.
     if (this.writes.size + this.added.length === 0 && guard === undefined) return true;
-    const { kv, lease } = this.client;
+    const { kv } = this.client;
     const leaseByTtl = new Map<number, bigint>();
     const ops = [...this.added];
     for (const { key, value, lifetime } of this.writes.values()) {
       const { ttlSec, ...options } = lifetime;
       if (ttlSec !== undefined && !leaseByTtl.has(ttlSec))
-        leaseByTtl.set(ttlSec, (await lease.grant(ttlSec)).id);
+        leaseByTtl.set(ttlSec, await kv.grantForKeys(key, ttlSec));
       if (ttlSec !== undefined) options.lease = leaseByTtl.get(ttlSec)!;
       ops.push(value === null ? op.delete(key) : op.put(key, value, options));
     }

@@ -5,8 +5,8 @@ import { concatBytes, equalBytes } from '../base/bytes.ts';
 import { localError } from '../base/errors.ts';
 import { copyRange, type KeyRange, type KeySelector, prefixEnd } from '../base/range.ts';
 import { type KeyValue, withBytes } from '../base/response.ts';
+import type { Caller } from '../rpc/run-on-member.ts';
 import type { Watch, WatchBatch, WatchEvent } from '../watch/watch.ts';
-import type { Kv } from './kv.ts';
 import type { Comparison, Op } from './txn.ts';
 
 const KV = services['etcdserverpb.KV'];
@@ -18,8 +18,6 @@ const ABSOLUTE = Symbol('absolute');
 export function absolute<Part extends Comparison | Op>(part: Part): Part {
   return Object.assign(part, { [ABSOLUTE]: true });
 }
-
-type Caller = ConstructorParameters<typeof Kv>[0];
 
 /** The fields in which the KV service's requests have keys. */
 interface Request {
@@ -74,6 +72,7 @@ export class KeyPrefix {
   /** The same calls, within the namespace. */
   caller(inner: Caller): Caller {
     return {
+      group: inner.group ?? inner,
       unary: async (method, request, kind, options) => {
         let full: unknown = request;
         if (method.path === KV.Txn.path) full = this.txn(full as TxnRequest);

@@ -1,6 +1,6 @@
 /** Keys and values: get, range, scan, put, delete, transactions, compaction. */
 import { services } from '@quorate/proto';
-import { type Bytes, checkInt64, copyBytes } from '../base/bytes.ts';
+import { type Bytes, checkInt64, copyBytes, toBytes } from '../base/bytes.ts';
 import { checkOptions, is } from '../base/check-options.ts';
 import { localError } from '../base/errors.ts';
 import { CALL_RULES, type CallOptions, callOptions } from '../base/options.ts';
@@ -17,7 +17,7 @@ import {
   toRangeResult,
   toTxnResult,
 } from '../base/response.ts';
-import type { RpcClient } from '../rpc/rpc-client.ts';
+import { type Caller, callRun } from '../rpc/run-on-member.ts';
 import {
   DELETE_RULES,
   type DeleteOptions,
@@ -39,7 +39,7 @@ const LEASE = services['etcdserverpb.Lease'];
 export interface TtlOptions {
   /**
    * Deletes the key after this many seconds, unless it is put again. The key gets a lease of its own, which
-   * costs a second write. The server raises a time below its minimum, usually 2.
+   * costs a second write on etcd. The server raises a time below its minimum, usually 2.
    */
   readonly ttlSec?: number | undefined;
 }
@@ -62,9 +62,10 @@ const RULES = {
 /** Reads and writes keys. */
 export class Kv {
   /** @internal */
-  readonly rpc: Pick<RpcClient, 'unary'>;
+  readonly rpc: Caller;
 
-  constructor(rpc: Pick<RpcClient, 'unary'>) {
+  /** @internal */
+  constructor(rpc: Caller) {
     this.rpc = rpc;
   }
 
@@ -126,18 +127,42 @@ export class Kv {
    * all.
    */
   private async putWithTtl(
-    key: Bytes,
-    value: Bytes,
+    key: Uint8Array,
+    value: Uint8Array,
     ttlSec: number,
     options: PutOptions & CallOptions,
   ): Promise<PutResult> {
     checkLifetime(options);
-    const beganMs = performance.now();
-    const { ID } = await this.rpc.unary(LEASE.LeaseGrant, { TTL: wireTtl(ttlSec) }, 'write', options);
     const { timeoutMs } = options;
-    const rest =
-      timeoutMs === undefined ? {} : { timeoutMs: Math.ceil(timeoutMs - (performance.now() - beganMs)) };
-    return this.put(key, value, { ...options, ...rest, ttlSec: undefined, lease: ID });
+    const beganMs = performance.now();
+    const rest = (): PutOptions & CallOptions =>
+      timeoutMs === undefined
+        ? options
+        : { ...options, timeoutMs: Math.ceil(timeoutMs - (performance.now() - beganMs)) };
+    const isPlain = !options.previous && !options.ignoreValue;
+    const response = isPlain
+      ? await callRun(this.rpc, { key, put: { value, ttlSec: wireTtl(ttlSec) } }, options)
+      : null;
+    if (response !== null) return { header: toHeader(response.header), previous: null };
+    const lease = isPlain ? await this.grant(ttlSec, rest()) : await this.grantForKeys(key, ttlSec, options);
+    return this.put(key, value, { ...rest(), ttlSec: undefined, lease });
+  }
+
+  /**
+   * @internal Grants a lease that ends as soon as it has lost its last key. On etcd it lasts for its TTL.
+   * @param key one of the keys that it is for
+   */
+  async grantForKeys(key: Bytes, ttlSec: number, options: CallOptions = {}): Promise<bigint> {
+    const response = await callRun(
+      this.rpc,
+      { key: toBytes(key), grant: { ttlSec: wireTtl(ttlSec) } },
+      options,
+    );
+    return response?.lease ?? this.grant(ttlSec, options);
+  }
+
+  private async grant(ttlSec: number, options: CallOptions): Promise<bigint> {
+    return (await this.rpc.unary(LEASE.LeaseGrant, { TTL: wireTtl(ttlSec) }, 'write', options)).ID;
   }
 
   /** Deletes one key, or every key of a range. */

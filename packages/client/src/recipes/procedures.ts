@@ -7,7 +7,7 @@
  * Members must agree on the effect of an entry. So a released procedure never changes what it writes, and a
  * new one needs a feature level.
  */
-import type { CounterAdd, QueueAck, QueueClaim, QueueDelivery, RunRequest } from '@quorate/proto';
+import type { Admission, CounterAdd, QueueAck, QueueClaim, QueueDelivery, RunRequest } from '@quorate/proto';
 import type { Bytes } from '../base/bytes.ts';
 
 /** Every name in a procedure is what follows the request's `key`. */
@@ -38,6 +38,8 @@ export interface ProcedureFound {
 export interface ProcedureResult {
   readonly refusal?: string;
   readonly sum?: number;
+  readonly lease?: bigint;
+  readonly admission?: Admission;
   readonly deliveries?: readonly QueueDelivery[];
 }
 

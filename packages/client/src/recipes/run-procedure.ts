@@ -1,13 +1,14 @@
 /** Runs a procedure of `procedures.ts`: on a member if it can, and otherwise here, with a transaction. */
 
-import { type RunRequest, type RunResponse, services } from '@quorate/proto';
+import type { RunRequest, RunResponse } from '@quorate/proto';
 import { toBytes } from '../base/bytes.ts';
-import { ClientError, localError } from '../base/errors.ts';
+import { localError } from '../base/errors.ts';
 import type { AbortOptions, CallOptions } from '../base/options.ts';
 import { between } from '../base/range.ts';
-import { hasCode, isHistoryLost, unlessAborted } from '../base/waiting.ts';
+import { isHistoryLost, unlessAborted } from '../base/waiting.ts';
 import type { Kv } from '../kv/kv.ts';
 import { type Comparison, compare, type Op, op } from '../kv/txn.ts';
+import { callRun } from '../rpc/run-on-member.ts';
 import { countRead, keysRead, type RecipeClient } from './client.ts';
 import {
   type Procedure,
@@ -27,16 +28,8 @@ export interface ProcedureOutcome extends ProcedureResult {
   readonly revision: number;
 }
 
-const { Run } = services['quoratepb.Recipes'];
-
-/** A server without the service is asked again after this time, since it may have been upgraded. */
-const ASK_AGAIN_MS = 60_000;
-
 /** The most operations that etcd takes in one transaction. */
 const MAX_READS = 128;
-
-/** For each group of clients, when a server last lacked it. */
-const refusedAtMs = new WeakMap<object, number>();
 
 /** @returns null, without effect, if the server is etcd or the cluster has an older member */
 export async function runOnMember(
@@ -55,20 +48,9 @@ export async function askMember(
   call: ProcedureCall,
   options: CallOptions = {},
 ): Promise<RunResponse | null> {
-  const group = client.group ?? client;
-  if (performance.now() - (refusedAtMs.get(group) ?? -ASK_AGAIN_MS) < ASK_AGAIN_MS) return null;
-  try {
-    const request = { ...call, key: toBytes(call.key) };
-    const response = await client.kv.rpc.unary(Run, request, 'write', options);
-    checkRefusal(call, response.refusal);
-    return response;
-  } catch (error) {
-    // This lasts only for an upgrade, or for the first moments of a new cluster.
-    if (hasCode(error, 'NOT_CAPABLE')) return null;
-    if (!(error instanceof ClientError && error.status === 'UNIMPLEMENTED')) throw error;
-    refusedAtMs.set(group, performance.now());
-    return null;
-  }
+  const response = await callRun(client.kv.rpc, { ...call, key: toBytes(call.key) }, options);
+  checkRefusal(call, response?.refusal);
+  return response;
 }
 
 /**

@@ -1,16 +1,13 @@
 /** Schemas of arguments. Kept apart so that no exported type of the package mentions valibot. */
 import * as v from 'valibot';
+import { NAME, NAME_RULE } from './names.ts';
 
 const integer = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
 
 export const TtlSec = integer(1, 365 * 24 * 3600);
 
-/** Has no slash, so that the keys of one name never lie inside the range of another. */
-export const Name = v.pipe(
-  v.string(),
-  v.regex(/^\w[\w.-]{0,127}$/, 'a name has 1 to 128 letters, digits or "_", with "." and "-" allowed inside'),
-);
+export const Name = v.pipe(v.string(), v.regex(NAME, NAME_RULE));
 
 /** Names and ids become DNS labels. */
 export const Label = v.pipe(

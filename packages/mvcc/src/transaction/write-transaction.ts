@@ -42,6 +42,8 @@ const DELETES_PER_MS = 400;
 const LONG_LEASE_KEYS = 16_384;
 /** The size of each may have to come from the disk. */
 const MEASURED_PER_STEP = 128;
+/** The caller visits them in one piece. Members act on the list, so all must have the same limit. */
+const MAX_DETACHED_LEASES = 50_000;
 
 export interface TransactionHost {
   readonly undo: UndoLog;
@@ -63,6 +65,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   deletedKeys = 0;
   isResumed = false;
   meter: KeyMeter | null = null;
+  readonly detachedLeases: bigint[] = [];
   /** An estimate of the time that its large deletes take, known as soon as they begin. */
   foreseenMs = 0;
   readonly #host: TransactionHost;
@@ -210,6 +213,8 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   #append(key: Uint8Array, entry: number, before: HeadEntry | null, fields: RecordFields): void {
     const { heads, records, pins, compactRevision } = this.#view;
     const layer = heads.active;
+    if (before !== null && before.lease !== 0n && before.lease !== fields.lease)
+      this.#noteDetached(before.lease);
     if (this.meter?.covers(key)) {
       const former = before === null || before.tombstone ? null : valueLengthOf(before, records);
       this.meter.change(key, former, fields.tombstone ? null : fields.value.length);
@@ -227,6 +232,11 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     if (this.#private === null) this.#view.rangeCache.changed(key, fields.main, fields.sub);
     else this.#private.noteChange();
     this.#view.revision = this.revision;
+  }
+
+  #noteDetached(lease: bigint): void {
+    const leases = this.detachedLeases;
+    if (leases.length < MAX_DETACHED_LEASES && leases.at(-1) !== lease) leases.push(lease);
   }
 
   range(options: RangeOptions): RangeResult {

@@ -21,6 +21,7 @@ import type { ConfState } from '@quorate/raft';
 import { authorize } from '../auth/authorize.ts';
 import { DomainError } from '../errors.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
+import { type KeyLease, KeyLeases } from '../lease/key-leases.ts';
 import { Quotas } from '../limits/quotas.ts';
 import { UserLimits } from '../limits/user-limits.ts';
 import type { DecodedChange } from '../membership/change.ts';
@@ -29,7 +30,7 @@ import type { Applying } from '../operation/definition.ts';
 import { Move } from './move.ts';
 import { type AnyDefinition, definitionOf, type Operation } from './operations.ts';
 import type { Outcome } from './results.ts';
-import { NO_STAMP } from './stamp.ts';
+import { NO_STAMP, readTime, TIME_BYTES } from './stamp.ts';
 import type { OperationState, ReplicatedState } from './state.ts';
 import { StoredSettings } from './stored-settings.ts';
 
@@ -56,10 +57,11 @@ class AppliedEntry implements Applying {
   costBytes = 0;
   /** What `apply` has returned, which a suspended transaction continues. */
   work: Work = undefined;
-  readonly #state: ReplicatedState;
+  keyLease: KeyLease | null = null;
+  readonly #state: OperationState;
 
   constructor(
-    state: ReplicatedState,
+    state: OperationState,
     transaction: WriteTransaction,
     index: number,
     term: number,
@@ -86,6 +88,16 @@ class AppliedEntry implements Applying {
     if (this.#state.alarms.noSpace) throw new DomainError('NO_SPACE');
     this.costBytes += Math.max(1, bytes);
   }
+
+  get timeMs(): number {
+    const stamp = this.transaction.annotation;
+    return stamp.length < TIME_BYTES ? 0 : readTime(stamp, 0);
+  }
+
+  grantForKeys(ttlSec: number): bigint {
+    this.keyLease = this.#state.keyLeases.prepare(ttlSec, this.index, this.caller);
+    return this.keyLease.id;
+  }
 }
 
 export class Applier {
@@ -102,8 +114,10 @@ export class Applier {
     this.userLimits = new UserLimits(state.store, state.auth);
     this.settings = new StoredSettings(state.store);
     this.move = new Move(state.store, state.leases, state.auth);
+    const keyLeases = new KeyLeases(state.store, state.leases, this.userLimits);
     this.#state = {
       ...state,
+      keyLeases,
       quotas: this.quotas,
       userLimits: this.userLimits,
       settings: this.settings,
@@ -145,6 +159,7 @@ export class Applier {
       const work = entry.work ?? DONE;
       const result = 'kind' in work ? work : (transaction.run(work) ?? DONE);
       if (this.quotas.isTouched) this.quotas.settle(transaction, entry.costBytes > 0);
+      state.keyLeases.settle(transaction, index, entry.keyLease);
       outcome = result;
     } catch (error) {
       if (error instanceof TransactionSuspendedError) {

@@ -11,10 +11,12 @@ import {
 import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
 import { EMPTY_BYTES, RunRequest } from '@quorate/proto';
 import { DomainError } from '../errors.ts';
+import { LEASE_BYTES } from '../lease/operations.ts';
 import type { Members } from '../membership/members.ts';
 import { type Access, read, write } from '../operation/access.ts';
 import { type Applying, type Definition, PUT_BYTES } from '../operation/definition.ts';
 import { EntryError } from '../operation/fields.ts';
+import { applyExpiring } from './expiring-keys.ts';
 import { currentRevision, type Leases } from './kv.ts';
 import { keyText } from './range.ts';
 import type { ProcedureOutcome } from './results.ts';
@@ -35,7 +37,7 @@ const FREE_DELIVERIES = 3;
 export const PROCEDURE: Definition<ProcedureOperation, State, ProcedureOutcome> = {
   kind: 'procedure',
   code: 30,
-  level: 1,
+  level: ({ request: { put, grant, rate } }) => ((put ?? grant ?? rate) ? 2 : 1),
   whenCorrupt: 'refused',
   whenFollowing: 'refused',
   write: (out, { request }) => out.bytes(RunRequest.encode(request)),
@@ -45,8 +47,11 @@ export const PROCEDURE: Definition<ProcedureOperation, State, ProcedureOutcome> 
     return { kind: 'procedure', request };
   },
   access: ({ request }) => accessOfProcedure(request),
-  cost: ({ request }) =>
-    request.add === undefined ? 'charged-when-applied' : PUT_BYTES + request.key.length,
+  cost({ request: { key, add, put, grant } }) {
+    if (put !== undefined) return LEASE_BYTES + PUT_BYTES + key.length + put.value.length;
+    if (grant !== undefined) return LEASE_BYTES;
+    return add === undefined ? 'charged-when-applied' : PUT_BYTES + key.length;
+  },
   apply: applyProcedure,
 };
 
@@ -57,6 +62,9 @@ function* applyProcedure(
   entry: Applying,
 ): Steps<ProcedureOutcome> {
   const { transaction } = entry;
+  const expiring = applyExpiring(request, entry);
+  if (expiring !== null)
+    return { kind: 'procedure', revision: currentRevision(transaction), result: expiring };
   const procedure = procedureOf(request);
   if (procedure === null) throw new DomainError('NOT_CAPABLE');
   const { writes, result } = yield* decide(transaction, request.key, procedure);
@@ -98,8 +106,9 @@ export function carryOut(
 }
 
 /** A queue's procedures touch only keys whose name after its prefix begins with a lower-case letter. */
-export function accessOfProcedure({ key, add, claim }: RunRequest): Access {
-  if (add !== undefined) return [read(key), write(key)];
+export function accessOfProcedure({ key, add, claim, put, grant, rate }: RunRequest): Access {
+  if (put ?? grant) return [write(key)];
+  if (add ?? rate) return [read(key), write(key)];
   const range = [keyOf(key, 'a'), keyOf(key, '{')] as const;
   const access = [read(...range), write(...range)];
   return claim === undefined ? access : [...access, { kind: 'write-lease', id: claim.lease }];

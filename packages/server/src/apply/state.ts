@@ -3,6 +3,7 @@
 import type { Store } from '@quorate/mvcc';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
+import type { KeyLeases } from '../lease/key-leases.ts';
 import type { LeaseState } from '../lease/lessor.ts';
 import type { Quotas } from '../limits/quotas.ts';
 import type { UserLimits } from '../limits/user-limits.ts';
@@ -28,5 +29,6 @@ export interface OperationState extends ReplicatedState {
   readonly userLimits: UserLimits;
   readonly settings: StoredSettings;
   readonly move: Move;
+  readonly keyLeases: KeyLeases;
   readonly failpoint: Failpoint;
 }

@@ -31,7 +31,7 @@ export interface LeaseView {
 /** The deterministic part of the lessor, which is all that the applier may use. */
 export type LeaseState = Pick<
   Lessor,
-  'exists' | 'list' | `apply${'Grant' | 'Revoke' | 'Drop' | 'Expire' | 'Checkpoint'}`
+  'exists' | 'grantIndexOf' | 'list' | `apply${'Grant' | 'Revoke' | 'Drop' | 'Expire' | 'Checkpoint'}`
 >;
 
 /** In place of a TTL: there is no answer yet, so the renewal has to be tried again. */
@@ -147,6 +147,11 @@ export class Lessor {
 
   exists(id: bigint): boolean {
     return this.#leases.has(id);
+  }
+
+  /** Null if the lease does not exist. */
+  grantIndexOf(id: bigint): number | null {
+    return this.#leases.get(id)?.grantIndex ?? null;
   }
 
   /**

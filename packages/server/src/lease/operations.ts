@@ -49,7 +49,7 @@ export interface LeaseGrantOutcome {
 }
 
 /** Who holds how many leases. `../limits/user-limits.ts` counts that. */
-interface LeaseOwners {
+export interface LeaseOwners {
   admitLease(caller: Caller | null): string | null;
   addLease(transaction: WriteTransaction, id: bigint, user: string): void;
   removeLease(transaction: WriteTransaction, id: bigint): void;
@@ -60,7 +60,7 @@ export interface State {
   readonly userLimits: LeaseOwners;
 }
 
-const LEASE_BYTES = 64;
+export const LEASE_BYTES = 64;
 
 export const LEASE_GRANT: Definition<LeaseGrantOperation, State, LeaseGrantOutcome> = {
   kind: 'lease-grant',

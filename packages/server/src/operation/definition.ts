@@ -35,10 +35,18 @@ export interface Applying {
   readonly caller: Caller | null;
   /** Whether a request on this member waits for the outcome. No change and no refusal may depend on it. */
   readonly isAwaited: boolean;
+  /** When the entry was proposed, in epoch ms. It is 0 for an entry without a stamp. */
+  readonly timeMs: number;
   /** Checks a permission that only the state shows to be needed. @throws DomainError */
   demand(access: Access): void;
   /** Makes the entry one that a full database or prefix refuses. @throws DomainError NO_SPACE */
   charge(bytes: number): void;
+  /**
+   * Grants the entry's one lease, unless the entry is refused. It ends as soon as it has lost its last key.
+   * @returns its id, for the entry's keys
+   * @throws DomainError
+   */
+  grantForKeys(ttlSec: number): bigint;
 }
 
 /**

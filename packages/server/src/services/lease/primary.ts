@@ -16,7 +16,14 @@ import type { ServedMember } from '../../member/views.ts';
 
 export type PrimaryMember = Pick<
   ServedMember,
-  'env' | 'lessor' | 'committedIndex' | 'appliedIndex' | 'members' | 'confirmRead' | 'revocations' | 'hasFeature'
+  | 'env'
+  | 'lessor'
+  | 'committedIndex'
+  | 'appliedIndex'
+  | 'members'
+  | 'confirmRead'
+  | 'revocations'
+  | 'hasFeature'
 >;
 
 /** How long a lease call waits for committed entries to be applied (sem-092). */

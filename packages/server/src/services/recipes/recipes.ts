@@ -1,9 +1,11 @@
 /** The Recipes service, which proposes a procedure. `../../apply/procedure.ts` runs it. */
 
-import { MAX_QUEUE_BATCH } from '@quorate/client/internal';
+import { isValidRate, MAX_QUEUE_BATCH } from '@quorate/client/internal';
 import type { UnaryCall } from '@quorate/grpc-server';
-import { type RunRequest, RunResponse, services } from '@quorate/proto';
+import { type Admission, type RunRequest, RunResponse, services } from '@quorate/proto';
+import { decideRate } from '../../apply/expiring-keys.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { recheck } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, proposeFor, type Route, refuse, unaryRoute } from '../unary.ts';
 
@@ -13,6 +15,31 @@ export function recipeHandlers(member: ServedMember, header: ResponseHeader): Ro
       refuse(call, 'EMPTY_KEY');
       return;
     }
+    if (refusalOf(request) === null) propose(request, call, encodedBytes);
+    else refuseRate(request, call, encodedBytes);
+  }
+
+  /** The answer by this member's state, if the request is for a rate limit that admits none of its calls. */
+  function refusalOf({ key, rate }: RunRequest): Admission | null {
+    if (rate === undefined || rate.count <= 0n || !isValidRate(rate.limit, Number(rate.perMs))) return null;
+    const { admission, text } = decideRate(member.store.get(key), rate, member.env.wallMs());
+    return text === null ? admission : null;
+  }
+
+  /** A refusal is only a read, so a flood of calls beyond their limit never reaches the log. */
+  function refuseRate(request: RunRequest, call: UnaryCall, encodedBytes: number): void {
+    member.confirmRead(call.deadlineMs, (error) => {
+      const denial = error === null ? recheck(call) : null;
+      const admission = error === null ? refusalOf(request) : null;
+      if (error !== null) fail(call, error);
+      else if (denial !== null) refuse(call, denial);
+      else if (admission === null) propose(request, call, encodedBytes);
+      else call.reply(RunResponse.encode({ header: header.encode(member.store.revision), admission }));
+    });
+  }
+
+  function propose(asked: RunRequest, call: UnaryCall, encodedBytes: number): void {
+    const request = withMinimalTtl(asked, member.limits.minLeaseTtlSec);
     // The prefix is in several keys of each item, so the call counts as a transaction of that size.
     const items = Math.min(request.claim?.limit ?? request.ack?.deliveries.length ?? 0, MAX_QUEUE_BATCH);
     const bytes = encodedBytes + 3 * items * request.key.length;
@@ -24,4 +51,12 @@ export function recipeHandlers(member: ServedMember, header: ResponseHeader): Ro
   }
 
   return [unaryRoute(member, services['quoratepb.Recipes'].Run, run)];
+}
+
+/** A shorter lease could end during an election (sem-084). */
+function withMinimalTtl(request: RunRequest, minTtlSec: number): RunRequest {
+  const name = request.put === undefined ? 'grant' : 'put';
+  const lease = request[name];
+  if (lease === undefined || lease.ttlSec >= minTtlSec) return request;
+  return { ...request, [name]: { ...lease, ttlSec: BigInt(minTtlSec) } };
 }

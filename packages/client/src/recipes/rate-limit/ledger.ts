@@ -1,0 +1,101 @@
+/**
+ * What a rate limiter stores for one key, and how it decides. Members and clients both run this.
+ *
+ * The ledger is a sliding window. It lists the recent admissions in buckets, each with the time at which its
+ * newest stops counting. Nothing stops counting early, so no span of `perMs` ever has more than `limit`.
+ *
+ * It is part of the log's format: once released, what it decides must not change.
+ */
+import type { Admission } from '@quorate/proto';
+
+export interface Rate {
+  /** The most calls that are admitted within any `perMs`. */
+  readonly limit: number;
+  readonly perMs: number;
+}
+
+/** The present lies between these two. */
+export interface Now {
+  readonly earliestMs: number;
+  readonly latestMs: number;
+}
+
+export type Bucket = readonly [untilMs: number, count: number];
+
+/** What a ledger's times refer to: the time of day of the members, or the end of the key's lease. */
+export type LedgerClock = 'members' | 'lease';
+
+/** An admission counts for at most this fraction of `perMs` too long. */
+const BUCKETS_PER_WINDOW = 20;
+/** A bucket that is further ahead than any difference between clocks explains was written before a jump. */
+const MAX_AHEAD_MS = 5_000;
+const MAX_LIMIT = 2 ** 32 - 1;
+const MAX_PER_MS = 366 * 24 * 3_600_000;
+
+export function isValidRate(limit: number, perMs: number): boolean {
+  const isWithin = (value: number, max: number): boolean =>
+    Number.isInteger(value) && value >= 1 && value <= max;
+  return isWithin(limit, MAX_LIMIT) && isWithin(perMs, MAX_PER_MS);
+}
+
+export function formatLedger(clock: LedgerClock, buckets: readonly Bucket[]): string {
+  return [clock, ...buckets.map(([untilMs, count]) => `${untilMs}:${count}`)].join(' ');
+}
+
+/** The buckets that still count, oldest first. Text that is no ledger has none. */
+export function parseLedger(text: string, clock: LedgerClock, { perMs }: Rate, now: Now): Bucket[] {
+  const [written, ...words] = text.split(' ', 4 * BUCKETS_PER_WINDOW);
+  const buckets: Bucket[] = [];
+  for (const word of words) {
+    const [, until, count] = /^(-?\d{1,15}):(\d{1,10})$/.exec(word) ?? [];
+    if (count === undefined) return [];
+    // The times of the other clock say nothing, so its admissions count as if they had been made just now.
+    const untilMs = written === clock ? Number(until) : now.latestMs + perMs;
+    if (untilMs <= now.earliestMs) continue;
+    add(buckets, Math.min(untilMs, now.latestMs + perMs + MAX_AHEAD_MS), Number(count), perMs);
+  }
+  return buckets;
+}
+
+/**
+ * Admits as many of `count` calls as there is room for. A negative count takes back the newest admissions.
+ * @returns the new buckets, or null if they stay as they are
+ */
+export function admit(
+  live: readonly Bucket[],
+  { limit, perMs }: Rate,
+  count: number,
+  now: Now,
+): { readonly admission: Admission; readonly buckets: Bucket[] | null } {
+  const buckets = [...live];
+  const used = buckets.reduce((sum, [, each]) => sum + each, 0);
+  const change = Math.max(-used, Math.min(count, Math.max(0, limit - used)));
+  if (change > 0) add(buckets, now.latestMs + perMs, change, perMs);
+  for (let owed = -change; owed > 0;) {
+    const [untilMs, each] = buckets.pop()!;
+    if (each > owed) buckets.push([untilMs, each - owed]);
+    owed -= each;
+  }
+  // After the limit was lowered, several buckets may have to end before there is room.
+  let excess = used + change - limit;
+  const freeing = buckets.find(([, each]) => {
+    excess -= each;
+    return excess < 0;
+  });
+  const admission = {
+    admitted: Math.max(0, change),
+    remaining: Math.max(0, limit - used - change),
+    resetAfterMs: BigInt(freeing === undefined ? 0 : freeing[0] - now.earliestMs),
+  };
+  return { admission, buckets: change === 0 ? null : buckets };
+}
+
+/** Entries can reach the log in another order than that of their times, so a bucket never ends earlier. */
+function add(buckets: Bucket[], untilMs: number, count: number, perMs: number): void {
+  const newest = buckets.at(-1);
+  const sliceOf = (timeMs: number): number => Math.floor(timeMs / Math.ceil(perMs / BUCKETS_PER_WINDOW));
+  const hasRoom = buckets.length < 2 * BUCKETS_PER_WINDOW;
+  if (newest === undefined || (hasRoom && sliceOf(untilMs) > sliceOf(newest[0])))
+    buckets.push([untilMs, count]);
+  else buckets[buckets.length - 1] = [Math.max(untilMs, newest[0]), newest[1] + count];
+}

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { Calendar } from './calendar.ts';
+
+function ticks(cron: string, from: string, count: number): string[] {
+  const calendar = new Calendar({ cron, timeZone: 'Europe/Berlin' });
+  let timeMs = Date.parse(from);
+  return Array.from({ length: count }, () => {
+    timeMs = calendar.after(timeMs)!;
+    return new Date(timeMs).toISOString().slice(8, 16);
+  });
+}
+
+test('a daily tick comes once on the days when the clocks change', () => {
+  expect(ticks('30 2 * * *', '2030-03-30T00:00Z', 3)).toEqual(['30T01:30', '31T01:00', '01T00:30']);
+  expect(ticks('30 2 * * *', '2030-10-26T00:00Z', 3)).toEqual(['26T00:30', '27T00:30', '28T01:30']);
+});
+
+test('an hourly tick comes every hour on those days', () => {
+  expect(ticks('0 * * * *', '2030-03-30T23:30Z', 3)).toEqual(['31T00:00', '31T01:00', '31T02:00']);
+  expect(ticks('0 * * * *', '2030-10-26T23:30Z', 4)).toEqual([
+    '27T00:00',
+    '27T01:00',
+    '27T02:00',
+    '27T03:00',
+  ]);
+});
+
+test.each(['30 2 * * *', '*/20 * * * *', '15 1-3 * * *'])(
+  'the last tick of %s is one that was reached',
+  (cron) => {
+    const calendar = new Calendar({ cron, timeZone: 'Europe/Berlin' });
+    for (const change of ['2030-03-31T01:00Z', '2030-10-27T01:00Z']) {
+      const first = calendar.after(Date.parse(change) - 30 * 3_600_000)!;
+      let last = first;
+      for (let minutes = -100; minutes <= 100; minutes += 10) {
+        const timeMs = Date.parse(change) + minutes * 60_000;
+        while (calendar.after(last)! <= timeMs) last = calendar.after(last)!;
+        expect(calendar.after(timeMs)).toBe(calendar.after(last));
+        expect(calendar.lastUpTo(timeMs, first)).toBe(last);
+      }
+    }
+  },
+);

@@ -1,0 +1,186 @@
+/**
+ * A job that runs at the ticks of a cron expression, in one of several programs.
+ *
+ * The replicas elect a leader, which runs the ticks one after the other. Under its guard, it records each
+ * tick before and after the run. So its successor finds the run that it did not finish, and the ticks that
+ * are due.
+ */
+import { checkOptions, is, type Rules } from '../../base/check-options.ts';
+import { localError } from '../../base/errors.ts';
+import { isOutage, sleep, throughOutages, throwIfAborted } from '../../base/waiting.ts';
+import { HOLD_RULES, type HoldOptions, type LockScope, whileLeader } from '../../concurrency/scopes.ts';
+import { readWithLeader } from '../../keyspace/following.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { compare, op } from '../../kv/txn.ts';
+import { keysRead } from '../client.ts';
+import { report } from '../report.ts';
+import { Calendar, type Timetable } from './calendar.ts';
+import { keysOf, type Progress, parseProgress } from './progress.ts';
+
+/** What the function of `schedule` gets. */
+export interface TickScope extends LockScope {
+  /** The time for which this run was planned. It is the same in each attempt. */
+  readonly tick: Date;
+  /** 1, unless an earlier run of this tick was cut short. */
+  readonly attempt: number;
+}
+
+/** The ticks from `first` to `last` will not be run. */
+export interface MissedTicks {
+  readonly first: Date;
+  readonly last: Date;
+}
+
+export interface ScheduleOptions extends HoldOptions {
+  /** An IANA name, such as `Europe/Berlin`. Default: `UTC`, so that all replicas agree. */
+  readonly timeZone?: string | undefined;
+  /** If several ticks are due, runs only the latest and reports the others here. Default: runs them all. */
+  readonly onMissed?: ((missed: MissedTicks) => unknown) | undefined;
+  /** Gets each error of the function. That tick is not run again. Default: `console.error`. */
+  readonly onError?: ((error: unknown, tick: Date) => unknown) | undefined;
+}
+
+interface Job {
+  readonly client: Keyspace;
+  readonly name: string;
+  readonly timetable: Timetable;
+  readonly work: (scope: TickScope) => unknown;
+  readonly options: ScheduleOptions;
+  /** When this replica was started. A new schedule has no earlier ticks. */
+  readonly sinceMs: number;
+}
+
+const RULES: Rules<ScheduleOptions> = {
+  ...HOLD_RULES,
+  timeZone: is.string,
+  onMissed: is.function,
+  onError: is.function,
+};
+/** The time of day can jump, and a timer does not notice that. */
+const MAX_SLEEP_MS = 60_000;
+const MAX_ERROR_LENGTH = 1_000;
+
+/** The stored progress is no longer this runner's: it has been deposed, or somebody has changed the key. */
+class Superseded extends Error {}
+
+/** @internal */
+export async function schedule(
+  client: Keyspace,
+  name: string,
+  cron: string,
+  work: (scope: TickScope) => unknown,
+  options: ScheduleOptions,
+): Promise<void> {
+  const { timeZone = 'UTC', ttlSec, signal } = checkOptions(options, RULES);
+  checkOptions({ work: work ?? null }, { work: is.function });
+  const { replicas } = keysOf(name);
+  const job = {
+    client,
+    name,
+    timetable: { cron, timeZone },
+    work,
+    options,
+    sinceMs: client.rpc.clock.wallMs(),
+  };
+  if (new Calendar(job.timetable).after(job.sinceMs) === null)
+    throw localError('INVALID_ARGUMENT', `${JSON.stringify(cron)} has no tick in the future`);
+  const lead = (scope: LockScope): Promise<void> =>
+    new Runner(job, scope).run().catch((error: unknown) => {
+      if (!(error instanceof Superseded)) throw error;
+    });
+  while (!signal?.aborted) await whileLeader(client, replicas, lead, { ttlSec, signal });
+}
+
+/** One term of leadership. */
+class Runner {
+  private readonly job: Job;
+  private readonly scope: LockScope;
+  private readonly key: string;
+  private modRevision = 0;
+
+  constructor(job: Job, { guard, signal, revision }: LockScope) {
+    this.job = job;
+    this.scope = { guard, signal, revision };
+    this.key = keysOf(job.name).progress;
+  }
+
+  async run(): Promise<never> {
+    const { client, timetable, sinceMs } = this.job;
+    const calendar = new Calendar(timetable);
+    const stored = await readWithLeader((call) => client.kv.get(this.key, call), this.scope.signal);
+    this.modRevision = stored?.modRevision ?? 0;
+    const nowMs = client.rpc.clock.wallMs();
+    let progress =
+      stored === null
+        ? await this.save({ ...timetable, next: calendar.after(sinceMs), running: null, last: null })
+        : parseProgress(stored);
+    if (progress.cron !== timetable.cron || progress.timeZone !== timetable.timeZone) {
+      // The former timetable holds until now, so that a change neither skips ticks nor invents past ones.
+      const { last } = await this.runDue(progress, new Calendar(progress), nowMs);
+      const next = calendar.after(Math.max(nowMs, last?.tick ?? 0));
+      progress = await this.save({ ...timetable, next, running: null, last });
+    }
+    for (;;) {
+      progress = await this.runDue(progress, calendar, client.rpc.clock.wallMs());
+      const leftMs = (progress.next ?? Number.POSITIVE_INFINITY) - client.rpc.clock.wallMs();
+      await sleep(Math.min(leftMs, MAX_SLEEP_MS), this.scope.signal, client.rpc.clock);
+    }
+  }
+
+  /** Runs the tick that was cut short, if there is one, and deals with those up to `untilMs`. */
+  private async runDue(from: Progress, calendar: Calendar, untilMs: number): Promise<Progress> {
+    const { onMissed } = this.job.options;
+    let progress = from;
+    if (from.running !== null)
+      progress = await this.runTick(from, from.running.tick, from.running.attempt + 1);
+    while (progress.next !== null && progress.next <= untilMs) {
+      const first = progress.next;
+      const tick = onMissed ? calendar.lastUpTo(untilMs, first) : first;
+      // The report comes first, so a crash can repeat it but not lose it.
+      if (tick > first)
+        await onMissed?.({ first: new Date(first), last: new Date(calendar.lastUpTo(tick - 1, first)) });
+      progress = await this.runTick({ ...progress, next: calendar.after(tick) }, tick, 1);
+    }
+    return progress;
+  }
+
+  private async runTick(progress: Progress, tick: number, attempt: number): Promise<Progress> {
+    const { client, name, work, options } = this.job;
+    const { clock } = client.rpc;
+    throwIfAborted(this.scope.signal);
+    const startedAt = clock.wallMs();
+    await this.save({ ...progress, running: { tick, startedAt, attempt } });
+    let error: string | null = null;
+    try {
+      await work({ ...this.scope, tick: new Date(tick), attempt });
+    } catch (thrown) {
+      // These say nothing about the job, so the next leader runs the tick again.
+      if (this.scope.signal.aborted || isOutage(thrown)) throw thrown;
+      error = (thrown instanceof Error ? thrown.message : String(thrown)).slice(0, MAX_ERROR_LENGTH);
+      await report(options.onError, `the schedule "${name}"`, thrown, new Date(tick));
+    }
+    return this.save({
+      ...progress,
+      running: null,
+      last: { tick, startedAt, endedAt: clock.wallMs(), error },
+    });
+  }
+
+  /** The first attempt is made even after an abort, so that a run that has ended is not repeated. */
+  private async save(progress: Progress): Promise<Progress> {
+    const { key, scope } = this;
+    const text = JSON.stringify(progress);
+    // The second condition keeps an attempt that arrives late from undoing a later write.
+    const write = this.job.client.kv
+      .txn()
+      .if(scope.guard, compare.modRevision(key, '=', this.modRevision))
+      .do(op.put(key, text))
+      .else(op.get(key));
+    const result = await throughOutages(() => write.commit(), { signal: scope.signal });
+    const [found] = result.succeeded ? [] : keysRead(result, 0);
+    // An attempt without an answer may have written it.
+    if (!result.succeeded && found?.text !== text) throw new Superseded();
+    this.modRevision = found?.modRevision ?? result.header.revision;
+    return progress;
+  }
+}
