@@ -47,6 +47,9 @@ const delay: FlagSpecs = {
 const deliveryTtl: FlagSpecs = {
   ttl: { type: 'int', default: '30', help: 'seconds until the item is delivered again' },
 };
+const holderTtl: FlagSpecs = {
+  ttl: { type: 'int', default: '10', help: 'seconds that others wait after this process has died' },
+};
 const tags: FlagSpecs = { tags: { type: 'list', default: '', help: 'tags, separated by commas' } };
 const filter: FlagSpecs = {
   ...tags,
@@ -69,6 +72,15 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     ...session,
     sequential: { type: 'bool', default: 'false', help: 'append the next sequence number to the key' },
   }),
+  group('permit', 'Permit related commands', [
+    command('permit list', '', 'Lists the permits in use, with their holders and waiters'),
+    command(
+      'permit run',
+      '<name> <limit> -- <command> [argument]...',
+      'Runs a command as one of at most <limit>',
+      { ...wait, ...holderTtl },
+    ),
+  ]),
   group('queue', 'Queue related commands', [
     command('queue ack', '<name> <receipt>...', 'Removes delivered items'),
     command('queue bury', '<name> <receipt>', 'Makes a delivered item a dead letter', {
@@ -106,6 +118,26 @@ export const recipes: readonly (Command | CommandGroup)[] = [
       limit: { type: 'int', default: '1', help: 'take as many ready items, and at most 40' },
     }),
   ]),
+  group('rate-limit', 'Rate limit related commands', [
+    command('rate-limit list', '', 'Lists the rate limiters in use, with their numbers of keys'),
+  ]),
+  group('schedule', 'Schedule related commands', [
+    command('schedule list', '', 'Lists the schedules, with their last and next runs'),
+    command(
+      'schedule run',
+      '<name> <cron> -- <command> [argument]...',
+      'Runs a command at each tick, on one of the machines that do this',
+      {
+        ...holderTtl,
+        'time-zone': { type: 'string', default: 'UTC', help: 'an IANA name, such as Europe/Berlin' },
+        'skip-missed': {
+          type: 'bool',
+          default: 'false',
+          help: 'of several ticks that are due, run the latest and warn of the others',
+        },
+      },
+    ),
+  ]),
   command('sequence', '<prefix>', 'Lists sequential keys, oldest first'),
   group('service', 'Service registry commands', [
     command('service deregister', '<name> <id>', 'Removes an instance'),
@@ -132,5 +164,8 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     command('session open', '', 'Opens a session and prints its ID', {
       ttl: { type: 'int', default: '60', help: 'seconds without a heartbeat until the session ends' },
     }),
+  ]),
+  group('shards', 'Shard related commands', [
+    command('shards list', '', 'Lists the sets of shards, with the share of each replica'),
   ]),
 ];

@@ -4,7 +4,6 @@
  * Keys and waiting are those of `@quorate/client`'s locks and elections, which are etcd's: etcdctl on one
  * machine and quoratectl on another exclude each other.
  */
-import { constants } from 'node:os';
 import {
   type Client,
   ClientError,
@@ -19,11 +18,11 @@ import * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
-import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText } from '../exit.ts';
+import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { interruption, survivingSignals } from '../io/interrupt.ts';
-import { startProgram } from '../io/start-program.ts';
 import { printRange } from '../output/range.ts';
 import { encodeRaw } from '../text/raw-text.ts';
+import { runCommand } from './run-command.ts';
 
 const { Range } = services['etcdserverpb.KV'];
 
@@ -37,7 +36,9 @@ export const lock: Run = async (context, { args, flags }) => {
     const held = await takeLock(session, encodeRaw(name), { signal: interrupt.signal }).catch(failed);
     if (command.length > 0) {
       // Without this process the lock would expire while the command runs on.
-      const result = await survivingSignals(context, () => runCommand(context, command, held));
+      const result = await survivingSignals(context, () =>
+        runCommand(context, command, lockVariables(held), held.signal),
+      );
       // The command has run under the lock. Calling that a failure would make a script repeat it.
       await release(held, (error) =>
         context.io.stderr(`Warning: the lock stays until its lease ends: ${callErrorText(error)}\n`),
@@ -142,31 +143,6 @@ function until(...signals: readonly AbortSignal[]): Promise<void> {
   });
 }
 
-/**
- * Runs the command with the lock's key and revision in its environment, and sends it SIGTERM if the lock
- * is lost. An interruption is not passed on: it would end a shell script, and free the lock, but not end the
- * program that the script is running.
- * @returns its exit code and Go's description of it
- */
-async function runCommand(
-  context: Context,
-  [program = '', ...args]: readonly string[],
-  { key, revision, signal: lost }: HeldLock,
-): Promise<{ code: number; text: string }> {
-  const env = { ...context.io.env, ETCD_LOCK_KEY: Buffer.from(key).toString(), ETCD_LOCK_REV: `${revision}` };
-  const output = context.io.inheritStdio ? 'inherit' : 'pipe';
-  const child = await startProgram(program, args, { env, stdio: ['ignore', output, output] });
-  if (typeof child === 'string') return { code: ExitCode.ERROR, text: child };
-  void until(lost).then(() => child.kill('SIGTERM'));
-  child.stdout?.on('data', (bytes: Buffer) => context.io.stdout(bytes));
-  child.stderr?.on('data', (bytes: Buffer) => context.io.stderr(bytes.toString()));
-  return new Promise((resolve) => {
-    // A program that has changed its user cannot be signalled, and is waited for all the same.
-    child.on('error', () => {});
-    child.once('close', (code, signal) => {
-      if (code === 0) resolve({ code: 0, text: '' });
-      // Shells report death by a signal as 128 plus the signal's number.
-      else resolve({ code: code ?? 128 + constants.signals[signal!], text: exitStatusText(code, signal) });
-    });
-  });
+function lockVariables({ key, revision }: HeldLock): Record<string, string> {
+  return { ETCD_LOCK_KEY: Buffer.from(key).toString(), ETCD_LOCK_REV: `${revision}` };
 }

@@ -1,5 +1,5 @@
 /** The command-line form of each recipe. With `-w json` the output is that of the HTTP API. */
-import { type Client, toText } from '@quorate/client/core';
+import { toText } from '@quorate/client/core';
 import { itemToJson, jsonField } from '@quorate/client/internal';
 import {
   Barrier,
@@ -23,20 +23,17 @@ import { interruption } from '../io/interrupt.ts';
 import { readAll } from '../io/stdin.ts';
 import { encodeRaw } from '../text/raw-text.ts';
 import { NotStartedError, runJob } from './queue-job.ts';
+import type { Action, Invocation } from './recipe-action.ts';
+import { replicaActions } from './replicas.ts';
 
-interface Invocation {
-  readonly context: Context;
-  readonly client: Client;
-  readonly flags: FlagValues;
-  readInput(): Promise<Uint8Array>;
-  /** From this call on, SIGINT and SIGTERM abort the returned signal instead of ending the process. */
-  catchSignals(): AbortSignal;
-  print(json: object, lines: readonly (string | Uint8Array)[]): void;
-}
-
-type Action = (invocation: Invocation, ...args: string[]) => Promise<unknown>;
-
-const WAITING: readonly string[] = ['barrier wait', 'queue consume', 'queue take', 'service watch'];
+const WAITING: readonly string[] = [
+  'barrier wait',
+  'permit run',
+  'schedule run',
+  'queue consume',
+  'queue take',
+  'service watch',
+];
 const ENDED = 'the delivery has ended';
 
 export async function runAction(
@@ -72,6 +69,8 @@ export async function runAction(
 }
 
 export const actions = {
+  ...replicaActions,
+
   async 'session open'({ client, flags, print }) {
     const { id, ttlSec } = await client.lease.grant(Number(flags.int('ttl')));
     print({ session: id.toString(16), ttlSec }, [id.toString(16)]);

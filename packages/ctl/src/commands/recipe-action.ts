@@ -1,0 +1,16 @@
+/** What the command of a recipe gets. `recipes.ts` runs it. */
+import type { Client } from '@quorate/client/core';
+import type { FlagValues } from '../args/flags.ts';
+import type { Context } from '../context.ts';
+
+export interface Invocation {
+  readonly context: Context;
+  readonly client: Client;
+  readonly flags: FlagValues;
+  readInput(): Promise<Uint8Array>;
+  /** From this call on, SIGINT and SIGTERM abort the returned signal instead of ending the process. */
+  catchSignals(): AbortSignal;
+  print(json: object, lines: readonly (string | Uint8Array)[]): void;
+}
+
+export type Action = (invocation: Invocation, ...args: string[]) => Promise<unknown>;
