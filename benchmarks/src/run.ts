@@ -33,6 +33,7 @@ import { median, type Run, SERVERS, type ServerName } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
 import { compareRaftLibraries, RAFT_LIBRARY_CASE } from './raft-library/compare.ts';
+import { COORDINATION_ROWS, compareCoordination } from './recipes/coordination.ts';
 import { measureQueues, QUEUE_ROWS } from './recipes/queues.ts';
 import { markdown } from './report.ts';
 import { GENERATOR_CORE, pin, runGroup, type Settings } from './run-group.ts';
@@ -65,10 +66,12 @@ const wanted = new RegExp(values.only, 'i');
 const chosen = selected(values.quick ? quick(groups) : groups);
 const sdkRows = SDK_ROWS.filter(({ name }) => wanted.test(name));
 const queueRows = QUEUE_ROWS.filter(({ name }) => wanted.test(name));
+const lockRows = COORDINATION_ROWS.filter(({ name }) => wanted.test(name));
 /** Comparisons with something other than etcd's server. Each is saved as a table of its own. */
 const extras = [
   { file: 'sdk.md', names: sdkRows.map(({ name }) => name), compare: compareClients },
   { file: 'queues.md', names: queueRows.map(({ name }) => name), compare: compareQueues },
+  { file: 'locks.md', names: lockRows.map(({ name }) => name), compare: compareLocks },
   { file: 'raft-library.md', names: [RAFT_LIBRARY_CASE], compare: compareLibraries },
   { file: 'ctl.md', names: [CTL_START_CASE], compare: () => compareCtlStart(10 * repeats) },
   {
@@ -122,6 +125,15 @@ function compareQueues(): Promise<string> {
     seconds: Number(values.seconds ?? (values.quick ? 0.2 : 1.2)),
     warmupSec: Number(values.warmup ?? (values.quick ? 0.1 : 0.5)),
     coldSec: values.quick ? 0 : 8,
+    dataDirectory: values['data-dir'],
+  });
+}
+
+function compareLocks(): Promise<string> {
+  return compareCoordination(lockRows, {
+    repeats,
+    seconds: Number(values.seconds ?? (values.quick ? 0.2 : 1)),
+    warmupSec: Number(values.warmup ?? (values.quick ? 0.1 : 3)),
     dataDirectory: values['data-dir'],
   });
 }

@@ -9,6 +9,7 @@ import type { Consumer } from './callers.ts';
 
 export interface ValkeyServer {
   readonly pid: number;
+  readonly port: number;
   /** Makes a stream of `count` items. */
   fill(name: string, count: number, value: string): Promise<void>;
   consumer(name: string): Consumer;
@@ -41,6 +42,7 @@ export async function startValkey(folder: string): Promise<ValkeyServer | null> 
   await admin.ping();
   return {
     pid: child.pid!,
+    port,
     async fill(name, count, value) {
       await admin.xgroup('CREATE', name, GROUP, '$', 'MKSTREAM');
       for (let left = count; left > 0; left -= ITEMS_PER_WRITE) {
