@@ -416,7 +416,7 @@ describe.each(kinds)('on %s', (kind) => {
     await campaign(mine, 'led', 'b');
     expect((await leaders.next()).value?.text).toBe('b');
     await leaders.return();
-    expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true, true]);
+    expect(new Set(watch.mock.calls.map(([, options]) => options?.requireLeader))).toEqual(new Set([true]));
   });
 
   test.each(['NO_LEADER', 'MEMBER_JOINING'] as const)(

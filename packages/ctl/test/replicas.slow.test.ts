@@ -45,7 +45,9 @@ test('permit run passes on the token and the exit code, and gives up after --wai
 test('schedule run runs a command at each tick until it is interrupted, and schedule list shows its failure', async () => {
   const interrupt = new AbortController();
   let output = '';
-  const print = (text: string | Uint8Array) => void (output += Buffer.from(text).toString());
+  const print = (text: string | Uint8Array) => {
+    output += Buffer.from(text).toString();
+  };
   const io = {
     stdin: Readable.from([]),
     env: { PATH: process.env.PATH! },

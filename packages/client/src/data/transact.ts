@@ -136,7 +136,7 @@ class Run implements Transaction {
   async commit(guard: Comparison | undefined): Promise<boolean> {
     // Reads at one revision are serializable as they are.
     if (this.writes.size + this.added.length === 0 && guard === undefined) return true;
-    const { kv } = this.client;
+    const { kv, lease } = this.client;
     const leaseByTtl = new Map<number, bigint>();
     const ops = [...this.added];
     for (const { key, value, lifetime } of this.writes.values()) {
