@@ -6,7 +6,7 @@ export default {
   entry: {
     index: 'src/index.ts',
     internal: 'src/internal.ts',
-    'local-port': 'src/node/local-port.ts',
+    'local-port': 'src/services/node/local-port.ts',
     pki: 'src/tls/pki.ts',
     testing: 'src/testing.ts',
     'connection-worker': 'src/threads/connection-worker.ts',

@@ -1,6 +1,6 @@
 /**
- * An in-process client for the recipes of `@quorate/client`. It calls the same intercepted handlers as gRPC
- * does, so it can do exactly what its credentials allow.
+ * What the recipes of `@quorate/client` need of a client, when the member runs them itself. Unlike the SDK's
+ * client, it takes its time from the member's `Env`, and is light enough to be made for each HTTP request.
  */
 import {
   ClientError,
@@ -12,15 +12,10 @@ import {
   toRange,
 } from '@quorate/client/internal';
 import type { RecipeClient } from '@quorate/client/recipes';
-import {
-  type HandlerTable,
-  type Metadata,
-  Status,
-  type StreamCall,
-  type UnaryCall,
-} from '@quorate/grpc-server';
+import { type HandlerTable, type Metadata, Status } from '@quorate/grpc-server';
 import { type Codec, errorFacts, type Init, services } from '@quorate/proto';
 import type { Env } from '../env.ts';
+import { LocalStreamCall, LocalUnaryCall } from './local-call.ts';
 
 const { LeaseGrant, LeaseRevoke, LeaseKeepAlive } = services['etcdserverpb.Lease'];
 const { Watch } = services['etcdserverpb.Watch'];
@@ -140,42 +135,26 @@ export class LocalClient implements RecipeClient {
     throwIfAborted(signal);
     const { handlers, env, metadata, peer, callerGone, isBackedUp } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<Response>();
-    const cancelListeners: ((reason: 'cancelled') => void)[] = [];
-    let hasEnded = false;
-    const end = (status: Status = Status.UNAVAILABLE, message = 'the stream ended'): void => {
-      hasEnded = true;
-      reject(fromStatus(status, message));
-    };
-    const call: UnaryCall & StreamCall & { cancelled: boolean } = {
+    const options = {
+      handlers,
       path: method.path,
       metadata,
       peer,
-      // As in the gateway, a client certificate does not identify an HTTP caller.
-      peerCommonName: '',
       deadlineMs: env.monotonicMs() + timeoutMs,
-      cancelled: false,
-      queuedBytes: 0,
-      get isBackedUp() {
-        return isBackedUp?.() === true;
-      },
-      onCancel: (listener) => (call.cancelled ? listener('cancelled') : void cancelListeners.push(listener)),
-      write(bytes) {
-        const response = method.response.decode(bytes);
-        if (until(response)) resolve(response);
-        return true;
-      },
-      reply(bytes) {
-        hasEnded = true;
-        call.write(bytes);
-      },
-      fail: end,
-      end,
-      setHeaders() {},
-      setTrailers() {},
-      onDrain() {},
-      pause() {},
-      resume() {},
+      defer: queueMicrotask,
+      isBackedUp,
     };
+    const onResponse = (bytes: Uint8Array): void => {
+      const response = method.response.decode(bytes);
+      if (until(response)) resolve(response);
+    };
+    const call =
+      handlers.get(method.path)?.kind === 'unary'
+        ? new LocalUnaryCall(options, { onResponse, onError: reject })
+        : new LocalStreamCall(options, {
+            onMessage: onResponse,
+            onEnd: (error) => reject(error ?? fromStatus(Status.UNAVAILABLE, 'the stream ended')),
+          });
     const timer = env.setTimer(timeoutMs, () => reject(localError('DEADLINE_EXCEEDED', 'request timed out')));
     const abort = () => reject(localError('CANCELLED', 'the call was cancelled'));
     signal?.addEventListener('abort', abort);
@@ -184,22 +163,15 @@ export class LocalClient implements RecipeClient {
     };
     callerGone?.addEventListener('abort', cancel);
     try {
-      const handler = handlers.get(method.path)!;
       const bytes = method.request.encode(request);
-      if (handler.kind === 'unary') handler.handle(bytes, call);
-      else {
-        const listener = handler.open(call);
-        if (!hasEnded) listener.onMessage(bytes);
-      }
+      if (call instanceof LocalUnaryCall) call.start(bytes);
+      else call.open().send(bytes);
       return await promise;
     } finally {
       timer.cancel();
       signal?.removeEventListener('abort', abort);
       callerGone?.removeEventListener('abort', cancel);
-      if (!hasEnded) {
-        cancel();
-        for (const listener of cancelListeners) listener('cancelled');
-      }
+      call.cancel();
     }
   }
 }

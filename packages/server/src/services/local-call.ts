@@ -1,20 +1,14 @@
 /**
- * Carries the calls of an SDK client in this process straight to a member's handlers, without a socket. They
- * pass the same checks as any other call.
+ * Calls from this process to a member's handlers, without a socket. They pass the same checks as any other
+ * call. `node/local-port.ts` carries the SDK's calls with them, and `local-client.ts` those of the member's
+ * own recipes.
  */
 import {
-  type CallHead,
-  type Channel,
   type ChannelStream,
-  type Client,
   type ClientError,
-  type ConnectOptions,
-  connectWith,
   fromStatus,
   localError,
-  type Method,
   type StreamListener as ResponseListener,
-  type Transport,
   type UnaryListener,
 } from '@quorate/client/core';
 import {
@@ -25,101 +19,52 @@ import {
   type StreamListener,
   type UnaryCall,
 } from '@quorate/grpc-server';
-import { metadataKeys } from '@quorate/proto';
 
 /** What a stream queues for a client that does not read, before its handler is asked to wait. */
 const HIGH_WATER_BYTES = 256 * 1024;
 
-/** The options of `connect` that mean something without a socket. */
-export type LocalOptions = Pick<ConnectOptions, 'auth' | 'callTimeoutMs' | 'requireLeader' | 'onCall'>;
-
-export interface LocalHost {
+export interface LocalCallOptions {
   readonly handlers: HandlerTable;
-  /** The clock of the calls' deadlines. */
-  monotonicMs(): number;
+  readonly path: string;
+  /** Carries the credentials. */
+  readonly metadata: Metadata;
+  /** The caller's `host:port`, or a name for one within the process. */
+  readonly peer: string;
+  readonly deadlineMs: number;
+  /** Runs what must not run within the caller's or the handler's own stack. */
+  readonly defer: (callback: () => void) => void;
+  /** Holds the call until its handler has ended it, or it is cancelled. */
+  readonly open?: Set<LocalCall>;
+  /** While it returns true, large answers wait, as with `UnaryCall.isBackedUp`. */
+  readonly isBackedUp?: (() => boolean) | undefined;
 }
 
-interface LocalClient {
-  onStateChange(): void;
-  close(): void;
-}
-
-/** Like a listening port, it outlives the members that serve at it. */
-export class LocalPort {
-  /** Its endpoint in a client's errors and connection state. */
-  readonly name: string;
-  #host: LocalHost | null = null;
-  readonly #calls = new Set<LocalCall>();
-  readonly #clients = new Set<LocalClient>();
-
-  constructor(name: string) {
-    this.name = name;
-  }
-
-  /** @param host null makes clients wait or go elsewhere. The calls to the former host are lost. */
-  serve(host: LocalHost | null): void {
-    if (host === this.#host) return;
-    this.#host = host;
-    for (const client of this.#clients) client.onStateChange();
-    for (const call of this.#calls) call.lose();
-  }
-
-  /** Closes every client that uses it. */
-  close(): void {
-    for (const client of this.#clients) client.close();
-    this.serve(null);
-  }
-
-  /** @internal */
-  channel(client: LocalClient): Channel {
-    const port = this;
-    this.#clients.add(client);
-    return {
-      get state() {
-        return port.#host === null ? 'failed' : 'connected';
-      },
-      failure: 'the member does not serve',
-      connect() {},
-      unary(method, request, head, listener) {
-        const call = new LocalUnaryCall(port.#host!, port.#calls, method, head, listener);
-        call.start(request);
-        return call;
-      },
-      stream: (method, head, listener) =>
-        new LocalStreamCall(this.#host!, this.#calls, method, head, listener).open(),
-      close: () => void this.#clients.delete(client),
-    };
-  }
-}
-
-export function connectLocally(ports: readonly LocalPort[], options: LocalOptions = {}): Client {
-  const transport: Transport = (endpoint, _settings, onStateChange) =>
-    ports.find(({ name }) => name === endpoint)!.channel({ onStateChange, close: () => client.close() });
-  const endpoints = ports.map(({ name }) => name);
-  const client = connectWith(transport, { ...options, endpoints, followMembers: false });
-  return client;
-}
-
-abstract class LocalCall {
+export abstract class LocalCall {
   readonly path: string;
   readonly metadata: Metadata;
   readonly deadlineMs: number;
-  readonly peer = 'local';
+  readonly peer: string;
   readonly peerCommonName = '';
+  /** Tells the handler that it may give up. Its answer still arrives, unless `cancel` was called. */
   cancelled = false;
+  /** The caller wants no answer. */
+  protected isDropped = false;
   /** The handler has given its answer or its status. */
   protected hasEnded = false;
-  protected readonly handlers: HandlerTable;
-  readonly #open: Set<LocalCall>;
+  protected readonly options: LocalCallOptions;
   readonly #cancelListeners: ((reason: 'cancelled') => void)[] = [];
 
-  constructor(host: LocalHost, open: Set<LocalCall>, { path }: Method, head: CallHead) {
-    this.path = path;
-    this.metadata = metadataOf(head);
-    this.deadlineMs = host.monotonicMs() + head.deadline - Date.now();
-    this.handlers = host.handlers;
-    this.#open = open;
-    open.add(this);
+  constructor(options: LocalCallOptions) {
+    this.path = options.path;
+    this.metadata = options.metadata;
+    this.peer = options.peer;
+    this.deadlineMs = options.deadlineMs;
+    this.options = options;
+    options.open?.add(this);
+  }
+
+  get isBackedUp(): boolean {
+    return this.options.isBackedUp?.() === true;
   }
 
   onCancel(listener: (reason: 'cancelled') => void): void {
@@ -131,9 +76,12 @@ abstract class LocalCall {
   setTrailers(): void {}
 
   cancel(): void {
-    if (this.cancelled) return;
+    if (this.isDropped) return;
+    this.isDropped = true;
+    if (this.hasEnded) return;
     this.cancelled = true;
-    if (this.#open.delete(this)) for (const listener of this.#cancelListeners) listener('cancelled');
+    this.options.open?.delete(this);
+    for (const listener of this.#cancelListeners) listener('cancelled');
   }
 
   /** The member has gone before it ended the call. */
@@ -146,28 +94,24 @@ abstract class LocalCall {
 
   /** @returns false if the call had ended or was cancelled already */
   protected finish(): boolean {
+    const wasOpen = !this.hasEnded && !this.isDropped;
     this.hasEnded = true;
-    return this.#open.delete(this);
+    this.options.open?.delete(this);
+    return wasOpen;
   }
 }
 
-class LocalUnaryCall extends LocalCall implements UnaryCall {
+export class LocalUnaryCall extends LocalCall implements UnaryCall {
   readonly #listener: UnaryListener;
   #isStarting = true;
 
-  constructor(
-    host: LocalHost,
-    open: Set<LocalCall>,
-    method: Method,
-    head: CallHead,
-    listener: UnaryListener,
-  ) {
-    super(host, open, method, head);
+  constructor(options: LocalCallOptions, listener: UnaryListener) {
+    super(options);
     this.#listener = listener;
   }
 
   start(request: Uint8Array): void {
-    const handler = this.handlers.get(this.path);
+    const handler = this.options.handlers.get(this.path);
     if (handler?.kind === 'unary') handler.handle(request, this);
     else this.fail(Status.UNIMPLEMENTED, `unknown method ${this.path}`);
     this.#isStarting = false;
@@ -188,16 +132,15 @@ class LocalUnaryCall extends LocalCall implements UnaryCall {
   #answer(tell: () => void): void {
     if (!this.finish()) return;
     const unlessCancelled = (): void => {
-      if (!this.cancelled) tell();
+      if (!this.isDropped) tell();
     };
-    // An answer at once waits for the event loop, or a loop of such calls would keep the member from running.
-    if (this.#isStarting) setImmediate(unlessCancelled);
+    if (this.#isStarting) this.options.defer(unlessCancelled);
     else queueMicrotask(unlessCancelled);
   }
 }
 
 /** Both directions are queues, which a later turn empties unless their receiver has paused. */
-class LocalStreamCall extends LocalCall implements StreamCall {
+export class LocalStreamCall extends LocalCall implements StreamCall {
   queuedBytes = 0;
   readonly #client: ResponseListener;
   #handler: StreamListener | null = null;
@@ -211,20 +154,14 @@ class LocalStreamCall extends LocalCall implements StreamCall {
   #isClientPaused = false;
   #isScheduled = false;
 
-  constructor(
-    host: LocalHost,
-    open: Set<LocalCall>,
-    method: Method,
-    head: CallHead,
-    client: ResponseListener,
-  ) {
-    super(host, open, method, head);
+  constructor(options: LocalCallOptions, client: ResponseListener) {
+    super(options);
     this.#client = client;
   }
 
   /** @returns the client's end */
   open(): ChannelStream {
-    const handler = this.handlers.get(this.path);
+    const handler = this.options.handlers.get(this.path);
     if (handler?.kind === 'stream') this.#handler = handler.open(this);
     else this.end(Status.UNIMPLEMENTED, `unknown method ${this.path}`);
     const send = (request: Uint8Array | null): void => {
@@ -245,7 +182,7 @@ class LocalStreamCall extends LocalCall implements StreamCall {
   }
 
   write(message: Uint8Array): boolean {
-    if (this.hasEnded || this.cancelled) return true;
+    if (this.hasEnded || this.isDropped) return true;
     this.#responses.push(message);
     this.queuedBytes += message.length;
     this.#schedule();
@@ -279,7 +216,7 @@ class LocalStreamCall extends LocalCall implements StreamCall {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => {
+    this.options.defer(() => {
       this.#isScheduled = false;
       this.#passRequests();
       this.#passResponses();
@@ -289,7 +226,7 @@ class LocalStreamCall extends LocalCall implements StreamCall {
   #passRequests(): void {
     let passed = 0;
     for (const request of this.#requests) {
-      if (this.#isHandlerPaused || this.hasEnded || this.cancelled) break;
+      if (this.#isHandlerPaused || this.hasEnded || this.isDropped) break;
       passed++;
       if (request === null) this.#handler!.onHalfClose();
       else this.#handler!.onMessage(request);
@@ -300,13 +237,13 @@ class LocalStreamCall extends LocalCall implements StreamCall {
   #passResponses(): void {
     let passed = 0;
     for (const response of this.#responses) {
-      if (this.#isClientPaused || this.cancelled) break;
+      if (this.#isClientPaused || this.isDropped) break;
       passed++;
       this.queuedBytes -= response.length;
       this.#client.onMessage(response);
     }
     this.#responses.splice(0, passed);
-    if (this.#responses.length > 0 || this.cancelled) return;
+    if (this.#responses.length > 0 || this.isDropped) return;
     const [status, drained] = [this.#status, this.#drained];
     this.#status = this.#drained = null;
     if (status !== null) this.#client.onEnd(status.error);
@@ -314,9 +251,3 @@ class LocalStreamCall extends LocalCall implements StreamCall {
   }
 }
 
-function metadataOf({ token, requireLeader }: CallHead): Metadata {
-  const fields = new Map<string, string>();
-  if (token !== undefined) fields.set(metadataKeys.token, token);
-  if (requireLeader) fields.set(metadataKeys.hasLeader, 'true');
-  return fields;
-}
