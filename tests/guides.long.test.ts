@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import { findEtcd, findProgram } from '@quorate/testing';
 import { describe, expect, test } from 'vitest';
 import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from './support/guide.ts';
+import { loadedCluster } from './support/loaded-cluster.ts';
 
 const ROOT = new URL('..', import.meta.url).pathname;
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -22,6 +23,8 @@ const SETUP: Record<string, string> = {
   'configuration.md': `${START_MEMBER}\nuntil quoratectl settings unset audit-log; do sleep 0.2; done`,
   'doctor.md': START_MEMBER,
   'faq.md': `${START_MEMBER}\nquoratectl put key value`,
+  'leaked-certificate.md': loadedCluster(),
+  'stolen-disk.md': loadedCluster('kill -KILL $!'),
   'tenants.md': `${START_MEMBER}
 quoratectl user add shop:secret
 until quoratectl put apps/shop/config light && quoratectl history apps/shop/config | grep -q ' at '; do sleep 0.2; done
@@ -32,7 +35,11 @@ quoratectl put apps/shop/config dark`,
 /** What a page's commands must print, besides succeeding. */
 const OUTPUT: Record<string, RegExp> = {
   'quick-start.md': /color\ngreen\n.*color\nblue\n.*SUCCESS.*one at a time.*"value":"cmVk"/s,
-  'setup.md': /127\.0\.0\.3:2380.*OK\n.*permission denied/s,
+  'setup.md':
+    /127\.0\.0\.3:2380.*OK\n.*permission denied.*"value":"aGVsbG8=".*app .* valid.*127\.0\.0\.4:2380/s,
+  'leaked-certificate.md':
+    /killed cert revoke.*hello\n.*is the client's certificate revoked.*no call failed\n/s,
+  'stolen-disk.md': /killed cert rotate-ca.*new ones for: app\n.*no former one.*hello\n.*no call failed\n/s,
   'backup.md': /precious\nvalue\n.*files are intact.*precious\nvalue\n/s,
   'tenants.md': / at .*dark.*apps\/shop\/.*CALLS\/S.*shop\/ .* of 100000.*500/s,
   'doctor.md': /ok +ports\n/,

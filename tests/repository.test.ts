@@ -167,10 +167,10 @@ const SERVER_LAYERS = {
     ...['data-folder', 'unsafe', 'config', 'tls'],
   ],
   member: [
-    ...['operation', 'membership', 'transport', 'lease', 'auth', 'limits', 'apply'],
+    ...['operation', 'membership', 'transport', 'lease', 'auth', 'certificates', 'limits', 'apply'],
     ...['snapshots', 'consensus', 'cluster', 'integrity', 'member', 'node'],
   ],
-  api: ['snapshot-file', 'services', 'diagnostics', 'http', 'threads'],
+  api: ['snapshot-file', 'authority', 'services', 'diagnostics', 'http', 'threads'],
   features: ['v2', 'registry', 'backup', 'console'],
   wiring: ['wiring', 'server.ts', 'index.ts', 'internal.ts', 'testing.ts'],
 };

@@ -1,45 +1,14 @@
 /** `quorate init` and `quorate pod` with lost data, a full store or changed settings. */
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Pki } from '@quorate/server/pki';
-import { freePorts, serverCommand, spawnBound } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { freePorts } from '@quorate/testing';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { setupProcesses } from './support/setup-processes.ts';
 
-const top = mkdtempSync(join(tmpdir(), 'quorate-setup-faults-'));
-const children = [];
-afterAll(async () => {
-  await Promise.all(children.map((child) => child.kill()));
-  rmSync(top, { recursive: true });
-});
+const { top, quorate } = setupProcesses();
 const ports = await freePorts(8);
-
-function quorate(name, ...words) {
-  const { program, leading } = serverCommand('quorate');
-  const child = spawnBound(program, [...leading, ...words], {
-    env: { ...process.env, QUORATE_DIR: join(top, name) },
-  });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr])
-    stream.on('data', (chunk) => {
-      output += chunk;
-    });
-  const ended = once(child, 'close').then(([code]) => code);
-  const running = {
-    ended,
-    /** Resolves with the first match. */
-    says: (pattern) =>
-      vi.waitFor(() => pattern.exec(output)?.[0] ?? expect.fail(output), { timeout: 120_000, interval: 100 }),
-    kill: () => {
-      child.kill('SIGKILL');
-      return ended;
-    },
-  };
-  children.push(running);
-  return running;
-}
 
 describe('a member from init', () => {
   const place = (name, at) => [
@@ -69,7 +38,7 @@ describe('a member from init', () => {
     rmSync(join(top, 'a/data'), { recursive: true });
     const again = quorate('a', '--config-file', configFile('a'));
     expect(await again.says(/holds no data|serving client requests/)).toBe('holds no data');
-    expect(await again.ended).toBe(1);
+    expect((await again.ended).code).toBe(1);
   });
 });
 
@@ -100,7 +69,7 @@ describe('pods', () => {
 
   test('a full store does not hold up an upgrade, which may be the one that raises its quota', async () => {
     const job = quorate('resize', 'resize', ...set);
-    expect(await job.ended).toBe(0);
+    expect((await job.ended).code).toBe(0);
   });
 
   test('the first founds no second cluster after its data folder was emptied', async () => {

@@ -1,55 +1,18 @@
 /** `quorate init`, `join` and `invite` as processes, with faults in the join. */
 import { X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { connect as connectTcp, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Pki } from '@quorate/server/pki';
-import { freePorts, serverCommand, spawnBound } from '@quorate/testing';
-import { afterAll, describe, expect, test, vi } from 'vitest';
-import { ours } from '../packages/ctl/test/harness.ts';
+import { freePorts } from '@quorate/testing';
+import { describe, expect, test } from 'vitest';
+import { eventually, setupProcesses } from './support/setup-processes.ts';
 
-const top = mkdtempSync(join(tmpdir(), 'quorate-setup-'));
-const children = [];
-afterAll(async () => {
-  await Promise.all(children.map((child) => child.kill()));
-  rmSync(top, { recursive: true });
-});
-
-const eventually = (check) => vi.waitFor(check, { timeout: 120_000, interval: 100 });
-const ctl = (name, line) => ours({ args: line.split(' '), env: { QUORATE_DIR: join(top, name) } });
+const { top, quorate, ctl } = setupProcesses();
 const members = async () =>
   JSON.parse((await ctl('a', 'member list --consistency=s -w json')).stdout).members;
 const roster = async () =>
   (await members()).map(({ name = '', isLearner }) => (isLearner ? `${name} learner` : name)).sort();
-
-function quorate(name, ...words) {
-  const { program, leading } = serverCommand('quorate');
-  const child = spawnBound(program, [...leading, ...words], {
-    env: { ...process.env, QUORATE_DIR: join(top, name) },
-  });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr])
-    stream.on('data', (chunk) => {
-      output += chunk;
-    });
-  const ended = once(child, 'close').then(([code]) => ({ code, output }));
-  const running = {
-    ended,
-    says: (text) => eventually(() => expect(output).toContain(text)),
-    async joinCommands() {
-      await running.says('quorate join');
-      return Array.from(output.matchAll(/quorate (join .*)\n/g), ([, line]) => line.split(' '));
-    },
-    kill: () => {
-      child.kill('SIGKILL');
-      return ended;
-    },
-  };
-  children.push(running);
-  return running;
-}
 
 const ports = await freePorts(13);
 const place = (name) => {
@@ -98,6 +61,19 @@ describe('a cluster from init and join', () => {
     expect([await roster(), existsSync(join(top, 'd/pki'))]).toEqual([['a'], false]);
   });
 
+  test('a port of the member, a token that is cut and a host with a port are refused with their cause', async () => {
+    const refusal = async (command, ...more) =>
+      (await quorate('d', ...command, ...place('d'), ...more).ended).output;
+    for (const port of ports.slice(0, 2))
+      expect(await refusal(commands[0].with(1, `127.0.0.1:${port}`))).toContain(
+        'is a client port or a peer port',
+      );
+    expect(await refusal(commands[0].with(3, commands[0][3].slice(0, -1)))).toContain(
+      'this has 68 characters',
+    );
+    expect(await refusal(commands[0], '--host=127.0.0.1:1')).toContain('neither a scheme nor a port');
+  });
+
   test('a joiner that is killed before it gets its answer goes on, and nobody else can use its token', async () => {
     // The proxy passes the handshake, and holds back all that follows the request.
     const sockets = [];
@@ -131,7 +107,7 @@ describe('a cluster from init and join', () => {
   });
 
   test('a joiner that is killed as it starts becomes a voter at its next start', async () => {
-    const cut = quorate('c', ...commands[1], ...place('c'));
+    const cut = quorate('c', ...commands[1].with(3, `"${commands[1][3]}"`), ...place('c'));
     await cut.says('starting quorate');
     await cut.kill();
     quorate('c', '--config-file', join(top, 'c/quorate.yaml'));

@@ -51,7 +51,7 @@ async function main(): Promise<void> {
   // Node would open a debugger to all local users.
   process.on('SIGUSR1', () => {});
   let words = process.argv.slice(2);
-  if (['init', 'join', 'invite', 'pod', 'resize'].includes(words[0] ?? '')) {
+  if (['init', 'join', 'invite', 'readdress', 'pod', 'resize'].includes(words[0] ?? '')) {
     const { runSetupCommand } = await import('./setup/commands.ts');
     if (words.includes('--help')) words = ['--help'];
     else {
@@ -78,7 +78,7 @@ async function main(): Promise<void> {
       process.stdout.write(intent.text);
       return;
     case 'serve':
-      await serve(intent.config);
+      await serve(intent.config, process.argv[2] === 'join');
   }
 }
 
@@ -89,8 +89,18 @@ function exitForSetup(error: unknown): never {
   process.exit(EXIT_FAILURE);
 }
 
-async function serve(config: ServerConfig): Promise<void> {
+/** @param isJoin whether `quorate join` starts the member */
+async function serve(config: ServerConfig, isJoin: boolean): Promise<void> {
   const log = createLogger(config.log);
+  let isWaitingToJoin = isJoin;
+  const statusOf = (error: unknown): number => {
+    if (!isWaitingToJoin || exitStatusOf(error) !== 0) return exitStatusOf(error);
+    log.log(
+      'fatal',
+      `cannot join: the member in this folder was removed. Erase ${config.setupDir}, and join again`,
+    );
+    return EXIT_FAILURE;
+  };
   handleLogSignals(log, config);
   log.log('info', 'starting quorate', {
     version: quorateVersion(),
@@ -108,9 +118,8 @@ async function serve(config: ServerConfig): Promise<void> {
   });
   const { setupDir } = config;
   const upkeep = setupDir === null ? null : await import('./setup/upkeep.ts');
-  await upkeep?.keepRenewing(setupDir!, log);
   try {
-    upkeep?.refuseLostData(setupDir!, config);
+    await upkeep?.prepareStart(setupDir!, config, log);
     server = await startServer(config, {
       ...nodeWorld(log),
       build: quorateVersion(),
@@ -119,7 +128,7 @@ async function serve(config: ServerConfig): Promise<void> {
   } catch (error) {
     log.log('fatal', 'cannot start', { error, ...remedyFor(error) });
     // A recovery that is refused must not look like a success to its script.
-    exitAtOnce(config.forceNewCluster ? EXIT_FAILURE : exitStatusOf(error));
+    exitAtOnce(config.forceNewCluster ? EXIT_FAILURE : statusOf(error));
   }
   const hadKeys = server.member.store.revision > 1;
   setTimeout(() => {
@@ -127,13 +136,16 @@ async function serve(config: ServerConfig): Promise<void> {
     channel(STARTED_CHANNEL).publish(coverageOf(server, hadKeys));
     governProcess(config.memory.garbageBytes, threads, server);
   }, SETTLE_MS).unref();
-  server.whenJoined(() => announceReady(log));
+  server.whenJoined(() => {
+    isWaitingToJoin = false;
+    announceReady(log);
+  });
   server.whenJoined(() => void upkeep?.finishSetup(setupDir!, config, log));
   // A stop signal may have arrived during start-up.
   if (signal.received !== null) void server.stop();
   await server.member.halted;
   const error = await Promise.race([server.stopped, giveUpClosing(log, signal.received !== null)]);
-  if (error !== null) exitAtOnce(exitStatusOf(error));
+  if (error !== null) exitAtOnce(statusOf(error));
   if (signal.received !== null) endBySignal(signal.received);
 }
 

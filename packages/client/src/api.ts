@@ -1,6 +1,14 @@
 /** What every entry point of the client exports, whatever its transport. */
 
 export type { Access, Auth, AuthStatus, Permission, Role, User } from './admin/auth.ts';
+export type {
+  Certificate,
+  CertificateAuthority,
+  CertificateList,
+  Certificates,
+  IssuedCertificate,
+  RevocationTarget,
+} from './admin/certificates.ts';
 export type { Cluster, Member } from './admin/cluster.ts';
 export type { Quota, QuotaBounds, Quotas, UserBounds, UserLimit, UserLimits } from './admin/limits.ts';
 export type {

@@ -2,6 +2,7 @@
 
 import type { Init, ServerStreamingMethod, UnaryMethod } from '@quorate/proto';
 import { Auth } from './admin/auth.ts';
+import { Certificates } from './admin/certificates.ts';
 import { Cluster } from './admin/cluster.ts';
 import { Quotas, UserLimits } from './admin/limits.ts';
 import { Maintenance } from './admin/maintenance.ts';
@@ -33,6 +34,7 @@ export class Client extends Namespace implements AsyncDisposable {
   readonly quotas: Quotas;
   readonly limits: UserLimits;
   readonly settings: Settings;
+  readonly certificates: Certificates;
   /** @internal */
   readonly rpc: RpcClient;
   /** Keyed by `requireLeader`, which applies to a whole stream. */
@@ -53,6 +55,7 @@ export class Client extends Namespace implements AsyncDisposable {
     this.quotas = new Quotas(this.rpc);
     this.limits = new UserLimits(this.rpc);
     this.settings = new Settings(this.rpc);
+    this.certificates = new Certificates(this.rpc);
     if (options.followMembers) followMembers(this.rpc, this.cluster);
   }
 

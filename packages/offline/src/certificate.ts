@@ -1,5 +1,7 @@
-/** Client certificates from the authority that `quorate init` has made. */
+/** Client certificates that are made without the cluster, which therefore does not list them. */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { OfflineError } from './errors.ts';
 
 /** All three are in PEM format. */
 export interface UserCertificate {
@@ -8,14 +10,23 @@ export interface UserCertificate {
   readonly ca: string;
 }
 
-/** @param folder that of `quorate init` or `quorate join` */
+/**
+ * @param folder has `pki/client-ca.crt` and `pki/client-ca.key`
+ * @throws OfflineError for the folder of a member whose cluster accepts only listed certificates
+ */
 export async function issueUserCertificate(
   folder: string,
   user: string,
   validityMs: number,
 ): Promise<UserCertificate> {
-  const { Pki } = await import('@quorate/server/pki');
+  const { isListedOnly, Pki } = await import('@quorate/server/pki');
   const pki = new Pki(folder, { wallMs: Date.now, randomBytes });
+  const isMember = existsSync(pki.pathOf('peer', 'crt')) && !pki.isExternal;
+  if (isMember && isListedOnly(pki.issuer('client-ca').certificate))
+    throw new OfflineError(
+      'bad-flags',
+      'this cluster accepts only certificates that it has issued itself: use `quoratectl cert issue`, or `client.certificates.issue`',
+    );
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   return {
     cert: String(await pki.issueUser(user, publicKey, validityMs)),

@@ -1,9 +1,18 @@
 /** Copies a store into that of a new cluster, without the tables that describe the old one. */
 import { promisify } from 'node:util';
 import type { Store, StoreBuilder } from '@quorate/mvcc';
+import { AUTHORITY_TABLE } from '@quorate/server/internal';
 
 /** Alarms name the old members. If the new ones lack space, they raise their own. */
-const OLD_CLUSTER_TABLES = new Set(['members', 'members_removed', 'cluster', 'alarms', 'state-hash', 'move']);
+const OLD_CLUSTER_TABLES = new Set([
+  'members',
+  'members_removed',
+  'cluster',
+  'alarms',
+  'state-hash',
+  'move',
+  AUTHORITY_TABLE,
+]);
 const COPY_BYTES = 1024 * 1024;
 
 export async function copyState(store: Store, builder: StoreBuilder): Promise<void> {

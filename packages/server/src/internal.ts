@@ -89,3 +89,5 @@ export function loadAge(): Promise<Age> {
   return import('./backup/node/age.ts');
 }
 export { followingRow, MOVE_TABLE } from './apply/move.ts';
+export { AUTHORITY_TABLE } from './certificates/register.ts';
+export { copyCertificates } from './snapshot-file/certificate-bucket.ts';

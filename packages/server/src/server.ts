@@ -95,6 +95,9 @@ async function serve(
       jwt === null
         ? new SimpleTokens(member, simpleTokenTtlMs)
         : new (await import('./services/auth/jwt-tokens.ts')).JwtTokens(member, jwt);
+    const authority =
+      tls.client &&
+      (await (await import('./authority/start.ts')).startAuthority(member, config.setupDir, tls, tls.client));
     // Other members may ask for metrics before there are any.
     let readMetrics = async (): Promise<string> => '';
     const services = createServices(member, {
@@ -106,6 +109,7 @@ async function serve(
       }),
       ownSettings: ownSettings(config),
       findWarnings,
+      authority,
       tokens,
       hasher: bcryptHasher(bcryptCost),
       clientCertAuth: config.clientCertAuth,

@@ -1,21 +1,20 @@
-/** `quorate init`, `quorate join` and `quorate invite`. */
+/** `quorate init`, `quorate join`, `quorate invite` and `quorate readdress`. */
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
-import { createServer, isIP } from 'node:net';
-import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ClientError } from '@quorate/client';
 import { setupDirectoryOf } from '@quorate/ctl/program';
 import { parseDurationMs } from '@quorate/go-compat/flags';
 import { writeBackupKey } from '@quorate/offline';
 import { ConfigError, loadConfig, type ServerConfig, UsageError } from '@quorate/server';
-import { type Flags, listenHostOf, type Place, SetupFolder } from './folder.ts';
+import { type Flags, hostOf, type Place, SetupFolder } from './folder.ts';
 import { invite } from './invitation.ts';
 import { joinCluster } from './join.ts';
 import { numberOf, PORTS, parse, text, type Values } from './options.ts';
+import { parseHost, placeOf } from './place.ts';
 import { runPodCommand } from './pod/commands.ts';
 import { parseToken } from './protocol.ts';
+import { readdress } from './readdress.ts';
 import { DEFAULT_FLAGS, INVITATION_VALIDITY_MS, inheritedFlags } from './upkeep.ts';
 
 const PLACE = { name: text(), host: text(), ...PORTS };
@@ -34,11 +33,17 @@ export async function runSetupCommand(
     await runInvite(folder, parse(words, { ...INVITE_PORT, count: text('1'), expires: text() }, 0).values);
     return null;
   }
+  if (command === 'readdress') {
+    const { values } = parse(words, { host: text(), 'client-port': text(), 'peer-port': text() }, 0);
+    await readdress(folder, await configOfMember(folder), values);
+    return folder.configFile;
+  }
   const { values, positionals } =
     command === 'join'
       ? parse(words, { ...PLACE, token: text('') }, 1)
       : parse(words, { ...PLACE, ...INVITE_PORT, members: text('3'), 'backup-to': text() }, 0);
   if (existsSync(folder.configFile)) {
+    checkIsSameMember(folder, values);
     process.stderr.write(
       `${folder.path} is set up already, so its member starts as ${folder.configFile} says.\n`,
     );
@@ -53,6 +58,19 @@ export async function runSetupCommand(
   if (command === 'init') await runInit(folder, place, values);
   else await runJoin(folder, place, positionals[0], values);
   return folder.configFile;
+}
+
+/** A command that is run again starts the folder's member, which must be the one that it describes. */
+function checkIsSameMember(folder: SetupFolder, { token, host }: Values): void {
+  if (token && !folder.pki.knowsPin(parseToken(token).pin))
+    throw new ConfigError(
+      `${folder.path} holds a member of another cluster than the token's. Name another folder in QUORATE_DIR, or erase this one if that member is no longer needed`,
+    );
+  const present = hostOf(folder.endpoint);
+  if (host !== undefined && parseHost(host) !== parseHost(present))
+    throw new ConfigError(
+      `the member in ${folder.path} has the host ${present}. Leave out --host, or move it with \`quorate readdress --host ${parseHost(host)}\``,
+    );
 }
 
 async function runInit(folder: SetupFolder, place: Place, values: Values): Promise<void> {
@@ -94,24 +112,21 @@ async function runJoin(
   address: string | undefined,
   values: Values,
 ): Promise<void> {
-  const token = parseToken(values.token!);
-  if (address === undefined || !URL.canParse(`https://${address}`) || token === null)
+  if (address === undefined || !URL.canParse(`https://${address}`) || !values.token)
     throw new UsageError(
-      'join needs HOST:PORT and the whole --token, as `quorate init` or `quorate invite` printed them',
+      'join needs HOST:PORT and --token, as `quorate init` or `quorate invite` printed them',
     );
+  const token = parseToken(values.token);
   await joinCluster(folder, place, { address, ...token, warn: (line) => process.stderr.write(line) });
 }
 
 async function runInvite(folder: SetupFolder, values: Values): Promise<void> {
-  if (!existsSync(folder.configFile))
-    throw new ConfigError(
-      `there is no member in ${folder.path}: run this where \`quorate init\` or \`quorate join\` ran`,
-    );
+  const config = await configOfMember(folder);
   const isUsedUp = await invite(folder, {
     count: numberOf(values, 'count', 8),
     port: numberOf(values, 'invite-port', 65_535),
     validityMs: values.expires === undefined ? INVITATION_VALIDITY_MS : durationOf(values.expires),
-    flags: inheritedFlags(await configOf(folder)),
+    flags: inheritedFlags(config),
     print: (line) => process.stdout.write(line),
   }).catch((error: Error) => {
     throw error instanceof ClientError || 'syscall' in error
@@ -121,34 +136,17 @@ async function runInvite(folder: SetupFolder, values: Values): Promise<void> {
   if (!isUsedUp) throw new ConfigError('the invitation has expired');
 }
 
+function configOfMember(folder: SetupFolder): Promise<ServerConfig> {
+  if (existsSync(folder.configFile)) return configOf(folder);
+  throw new ConfigError(
+    `there is no member in ${folder.path}: run this where \`quorate init\` or \`quorate join\` ran`,
+  );
+}
+
 async function configOf({ configFile }: SetupFolder): Promise<ServerConfig> {
   const intent = await loadConfig(['--config-file', configFile], {});
   if (intent.kind !== 'serve') throw new ConfigError(`${configFile} does not describe a member`);
   return intent.config;
-}
-
-/** Tries the ports, since a member that cannot start would stay in the cluster as its only learner. */
-async function placeOf(values: Values): Promise<Place> {
-  const host = (values.host ?? hostname()).toLowerCase();
-  if (isIP(host) === 0 ? !/^[a-z\d]([a-z\d.-]*[a-z\d])?$/.test(host) : /^[0.:]+$/.test(host))
-    throw new UsageError(
-      '--host must be the name or address at which others reach this machine, without a port',
-    );
-  const name = values.name ?? host;
-  if (!/^[\w.:-]{1,64}$/.test(name))
-    throw new UsageError('--name may have up to 64 letters, digits, dots and dashes');
-  const [clientPort, peerPort] = [
-    numberOf(values, 'client-port', 65_535),
-    numberOf(values, 'peer-port', 65_535),
-  ];
-  if (clientPort === peerPort) throw new UsageError('--client-port and --peer-port must differ');
-  for (const port of [clientPort, peerPort]) {
-    await using probe = createServer().listen(port, listenHostOf(host));
-    await once(probe, 'listening').catch(({ message }: Error) => {
-      throw new ConfigError(message);
-    });
-  }
-  return { name, host, clientPort, peerPort };
 }
 
 function durationOf(text: string): number {

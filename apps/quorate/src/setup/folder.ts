@@ -22,10 +22,14 @@ export interface Place {
   readonly peerPort: number;
 }
 
-/** The founder turns authentication on and invites others. A member that has joined promotes itself. */
+/**
+ * The founder turns authentication on and invites others. A member that has joined promotes itself. One that
+ * has a new address tells the others.
+ */
 export type Unfinished =
   | { readonly kind: 'init'; readonly invitePort: number; readonly invitations: number }
-  | { readonly kind: 'join'; readonly memberId: string; readonly endpoints: readonly string[] };
+  | { readonly kind: 'join'; readonly memberId: string; readonly endpoints: readonly string[] }
+  | { readonly kind: 'readdress' };
 
 /** Settings of the configuration file, by the names of their flags. */
 export type Flags = Readonly<Record<string, string | number | boolean>>;
@@ -79,14 +83,29 @@ export class SetupFolder {
 
   /** Makes the folder one that a member starts from. The certificates must be there. */
   configure(place: Place, flags: Flags): void {
+    this.#write(place, this.#configText(place, flags));
+  }
+
+  /** Replaces the URLs in the configuration, and keeps all else that the operator has written there. */
+  moveTo(place: Place): void {
+    let text = readFileSync(this.configFile, 'utf8');
+    for (const [key, url] of Object.entries(urlFlagsOf(place))) {
+      const setting = new RegExp(`^${key}:.*(\\r?\\n[ \\t]+[^#\\s].*)*`, 'gm');
+      const line = `${key}: ${JSON.stringify(url)}`;
+      text = setting.test(text) ? text.replace(setting, line) : `${text}\n${line}\n`;
+    }
+    this.#write(place, text);
+  }
+
+  #write(place: Place, configText: string): void {
     replaceFile(join(this.path, 'endpoint'), `${urlOf(place.host, place.clientPort)}\n`);
     // After a power cut, the configuration must not be there without the keys.
     for (const folder of [join(this.path, 'pki'), this.path]) syncFolder(folder);
-    replaceFile(this.configFile, this.#configText(place, flags));
+    replaceFile(this.configFile, configText);
     syncFolder(this.path);
   }
 
-  #configText({ name, host, clientPort, peerPort }: Place, flags: Flags): string {
+  #configText(place: Place, flags: Flags): string {
     // Every JSON value is a YAML value.
     const lines = (settings: Flags, indent = ''): string =>
       Object.entries(settings)
@@ -103,13 +122,10 @@ export class SetupFolder {
         '  ',
       );
     const general = lines({
-      name,
+      name: place.name,
       'data-dir': this.dataDirectory,
       'setup-dir': this.path,
-      'listen-client-urls': urlOf(listenHostOf(host), clientPort),
-      'advertise-client-urls': urlOf(host, clientPort),
-      'listen-peer-urls': urlOf(listenHostOf(host), peerPort),
-      'initial-advertise-peer-urls': urlOf(host, peerPort),
+      ...urlFlagsOf(place),
       ...flags,
     });
     return `# Any flag of \`quorate --help\` can be added here. Changes apply at the next start.
@@ -119,4 +135,13 @@ ${tls('peer', 'peer-ca')}  # Only members have certificates of this authority, s
   skip-client-san-verification: true
 `;
   }
+}
+
+function urlFlagsOf({ host, clientPort, peerPort }: Place): Flags {
+  return {
+    'listen-client-urls': urlOf(listenHostOf(host), clientPort),
+    'advertise-client-urls': urlOf(host, clientPort),
+    'listen-peer-urls': urlOf(listenHostOf(host), peerPort),
+    'initial-advertise-peer-urls': urlOf(host, peerPort),
+  };
 }

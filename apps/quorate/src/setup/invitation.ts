@@ -2,7 +2,7 @@
  * Admits new members. It listens only while one of its tokens is open, and keeps them only in memory, so a
  * cluster has no lasting port or key through which it could be joined.
  */
-import { hash, randomBytes, X509Certificate } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
@@ -45,8 +45,10 @@ export async function invite(folder: SetupFolder, options: InvitationOptions): P
   const tokens = new Map<string, Token>(
     secrets.map((secret) => [hash('sha256', secret), { claim: null, memberId: null }]),
   );
-  const [own, authority] = [folder.pki.read('peer'), folder.pki.read('peer-ca').cert];
-  const tls = { key: own.key, cert: own.cert + authority, requestTimeout: REQUEST_TIMEOUT_MS };
+  const { pki } = folder;
+  const authority = pki.issuer('peer-ca').certificate;
+  const cert = [pki.certificate('peer'), authority].join('');
+  const tls = { key: pki.read('peer').key, cert, requestTimeout: REQUEST_TIMEOUT_MS };
   const server = createServer(tls, (request, response) => {
     admit(folder, client, tokens, options.flags, request).then(
       (admission) => response.end(JSON.stringify(admission)),
@@ -57,7 +59,7 @@ export async function invite(folder: SetupFolder, options: InvitationOptions): P
   await once(server.listen(options.port, listenHostOf(host)), 'listening');
   try {
     const address = urlOf(host, options.port).slice('https://'.length);
-    const pin = pinOf(new X509Certificate(authority));
+    const pin = pinOf(authority);
     const commands = secrets.map(
       (secret) => `    quorate join ${address} --token ${formatToken(pin, secret)}\n`,
     );

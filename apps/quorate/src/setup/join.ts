@@ -37,6 +37,7 @@ export async function joinCluster(folder: SetupFolder, place: Place, options: Jo
     peerUrl,
   });
   await folder.pki.create(place.name, [place.host], authorities);
+  folder.pki.rememberPins([options.pin]);
   folder.markUnfinished({ kind: 'join', memberId, endpoints });
   folder.configure(place, flags);
   rmSync(claimFile);
@@ -63,6 +64,7 @@ async function ask(
     host: hostOf(url),
     port: Number(new URL(url).port || 443),
     rejectUnauthorized: false,
+    ALPNProtocols: ['h2', 'http/1.1'],
   });
   socket.setTimeout(ANSWER_TIMEOUT_MS, () => socket.destroy(new Error('no answer in time')));
   try {
@@ -71,6 +73,11 @@ async function ask(
         `cannot reach the invitation at ${address} (${message}). If it has ended, run \`quorate invite\` on a member`,
       );
     });
+    // A member's own ports speak HTTP/2, and an invitation does not.
+    if (socket.alpnProtocol === 'h2')
+      throw new ConfigError(
+        `${address} is a client port or a peer port. An invitation has a port of its own, by default 2382: use the address that \`quorate init\` or \`quorate invite\` printed`,
+      );
     if (!isPinned(socket, pin))
       throw new ConfigError(`${address} is not a member of the cluster that the token is for`);
     const [response] = await once(

@@ -3,7 +3,7 @@ import { type Client, ClientError } from '@quorate/client';
 import { services } from '@quorate/proto';
 import type { Admission } from './protocol.ts';
 
-const { MemberAdd, MemberPromote, MemberRemove } = services['etcdserverpb.Cluster'];
+const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services['etcdserverpb.Cluster'];
 
 /** Swallows the error that says that a step has been done before. */
 export const unless =
@@ -38,6 +38,12 @@ export async function admitLearner(
 /** The leader refuses until the learner has caught up. */
 export async function promoteLearner(client: Client, id: bigint): Promise<void> {
   await client.call(MemberPromote, { ID: id }, 'write').catch(unless('MEMBER_NOT_LEARNER'));
+}
+
+/** Changes the URLs of the member that the client talks to. */
+export async function updatePeerUrls(client: Client, peerUrls: readonly string[]): Promise<void> {
+  const { header } = await client.cluster.memberList();
+  await client.call(MemberUpdate, { ID: header.memberId, peerURLs: peerUrls }, 'write');
 }
 
 /** The leader refuses if the others would have no quorum. */

@@ -4,6 +4,7 @@
  * The token pins the peer authority, so the joiner knows a member before it sends anything. The token's
  * secret then shows that the joiner was invited.
  */
+import { UsageError } from '@quorate/server';
 import type { Authorities } from '@quorate/server/pki';
 import type { Flags } from './folder.ts';
 
@@ -29,7 +30,12 @@ export const TRY_AGAIN = 503;
 
 export const formatToken = (pin: string, secret: string): string => `q1.${pin}.${secret}`;
 
-export function parseToken(token: string): { pin: string; secret: string } | null {
-  const [, pin, secret] = /^q1\.([\w-]{43})\.([\w-]{22})$/.exec(token.trim()) ?? [];
-  return pin === undefined || secret === undefined ? null : { pin, secret };
+/** A token may have the quotes that a service's file or a pasted text has left on it. @throws UsageError */
+export function parseToken(text: string): { pin: string; secret: string } {
+  const token = text.replace(/^[\s'"`‘’“”]+|[\s'"`‘’“”]+$/g, '');
+  const [, pin, secret] = /^q1\.([\w-]{43})\.([\w-]{22})$/.exec(token) ?? [];
+  if (pin !== undefined && secret !== undefined) return { pin, secret };
+  throw new UsageError(
+    `--token is not whole: a token begins with "q1." and has 69 letters, digits, dots, dashes and underscores, and this has ${token.length} characters`,
+  );
 }

@@ -1,43 +1,60 @@
-/** What a member with `--setup-dir` does besides serving: it renews its certificates, and ends its setup. */
+/** What a member with `--setup-dir` does before its start, and how it ends its setup afterwards. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, ClientError } from '@quorate/client';
+import { coversHost } from '@quorate/go-compat/tls';
 import { ConfigError, type Logger, type ServerConfig } from '@quorate/server';
-import { type Flags, holdsData, SetupFolder } from './folder.ts';
+import { type Flags, holdsData, hostOf, SetupFolder, type Unfinished } from './folder.ts';
 import { invite } from './invitation.ts';
-import { promoteLearner, unless } from './membership.ts';
+import { promoteLearner, unless, updatePeerUrls } from './membership.ts';
 
 const HOUR_MS = 60 * 60_000;
-const RENEWAL_CHECK_MS = HOUR_MS;
 const RETRY_MS = 500;
 export const INVITATION_VALIDITY_MS = HOUR_MS;
+
+/** @throws ConfigError */
+export async function prepareStart(setupDirectory: string, config: ServerConfig, log: Logger): Promise<void> {
+  const folder = new SetupFolder(setupDirectory);
+  refuseLostData(folder, config);
+  refuseOtherAddress(folder, config);
+  // They may have expired while the member was down. Once it runs, it renews them by itself.
+  try {
+    const names = await folder.pki.renewDue();
+    if (names.length > 0) log.log('info', 'renewed certificates', { names });
+  } catch (error) {
+    log.log('error', 'certificates could not be renewed', { error });
+  }
+}
 
 /**
  * Without its data, the founder's configuration would make an empty cluster without authentication, which
  * all clients trust.
- * @throws ConfigError
  */
-export function refuseLostData(setupDirectory: string, { dataDir }: ServerConfig): void {
-  const folder = new SetupFolder(setupDirectory);
-  if (folder.unfinished !== null || holdsData(dataDir)) return;
+function refuseLostData(folder: SetupFolder, { dataDir }: ServerConfig): void {
+  const isFirstStart = folder.unfinished !== null && folder.unfinished.kind !== 'readdress';
+  if (isFirstStart || holdsData(dataDir)) return;
   throw new ConfigError(
     `this member has run before, but ${dataDir} holds no data. Put the data back, or restore a backup there. ` +
       `To replace the member instead, run \`quoratectl member remove\` on another, erase ${folder.path}, and join again`,
   );
 }
 
-/** The first check precedes the start, since the certificates may have expired while the member was down. */
-export async function keepRenewing(setupDirectory: string, log: Logger): Promise<void> {
-  const { pki } = new SetupFolder(setupDirectory);
-  const renew = async (): Promise<void> => {
-    try {
-      const names = await pki.renewDue();
-      if (names.length > 0) log.log('info', 'renewed certificates', { names });
-    } catch (error) {
-      log.log('error', 'certificates could not be renewed', { error });
-    }
-  };
-  await renew();
-  setInterval(renew, RENEWAL_CHECK_MS).unref();
+/** Such a member would say that it is ready, and nobody could connect to it. */
+function refuseOtherAddress(
+  { pki }: SetupFolder,
+  { tls, advertiseClientUrls, advertisedPeerUrls }: ServerConfig,
+): void {
+  const scopes = [
+    ['server', tls.client, advertiseClientUrls],
+    ['peer', tls.peer, advertisedPeerUrls ?? []],
+  ] as const;
+  for (const [name, scope, urls] of scopes) {
+    const hosts = urls.filter((url) => url.startsWith('https:')).map(hostOf);
+    if (hosts.length === 0 || scope?.keyPair?.certFile !== pki.pathOf(name, 'crt')) continue;
+    if (!hosts.some((host) => coversHost(pki.certificate(name), host)))
+      throw new ConfigError(
+        `this member advertises ${hosts[0]}, for which its certificate is not valid. To move it, run \`quorate readdress --host ${hosts[0]}\``,
+      );
+  }
 }
 
 /** Each step may be repeated, so a member that crashes here goes on at its next start. Never rejects. */
@@ -50,14 +67,10 @@ export async function finishSetup(setupDirectory: string, config: ServerConfig, 
       await using client = folder.connectAsRoot(
         unfinished.kind === 'join' ? unfinished.endpoints : undefined,
       );
-      const step =
-        unfinished.kind === 'join'
-          ? () => promoteLearner(client, BigInt(`0x${unfinished.memberId}`))
-          : () => enableAuth(client);
-      await untilDone(step, log);
+      await untilDone(() => finish(client, unfinished, config), log);
     }
     folder.markFinished();
-    log.log('info', unfinished.kind === 'join' ? 'joined the cluster as a voter' : 'authentication is on');
+    log.log('info', FINISHED[unfinished.kind]);
     if (unfinished.kind !== 'init' || unfinished.invitations === 0) return;
     await invite(folder, {
       count: unfinished.invitations,
@@ -69,6 +82,17 @@ export async function finishSetup(setupDirectory: string, config: ServerConfig, 
   } catch (error) {
     log.log('error', 'the setup could not be finished', { error });
   }
+}
+
+const FINISHED: Readonly<Record<Unfinished['kind'], string>> = {
+  init: 'authentication is on',
+  join: 'joined the cluster as a voter',
+  readdress: 'the cluster knows the new address',
+};
+
+function finish(client: Client, unfinished: Unfinished, config: ServerConfig): Promise<void> {
+  if (unfinished.kind === 'join') return promoteLearner(client, BigInt(`0x${unfinished.memberId}`));
+  return unfinished.kind === 'init' ? enableAuth(client) : updatePeerUrls(client, config.advertisedPeerUrls!);
 }
 
 /** Without compaction a database fills up, and few programs read history that is older than a day. */

@@ -25,7 +25,7 @@ export const authentication: readonly CommandGroup[] = [
       {
         name: 'issue',
         usage: '[options] <user>',
-        summary: 'Makes a client certificate for a user, on a member that quorate init or join set up',
+        summary: 'Makes a client certificate for a user, in a cluster that quorate init set up',
         description:
           'It prints the flags that use the certificate. `user add` and roles decide what the user may do.',
         flags: {
@@ -37,6 +37,40 @@ export const authentication: readonly CommandGroup[] = [
           'valid-for': { type: 'duration', default: '8760h', help: 'time until the certificate expires' },
         },
         load: async () => (await import('../commands/cert.ts')).issue,
+      },
+      {
+        name: 'list',
+        usage: '',
+        summary: 'Lists the certificates that the cluster has issued or revoked',
+        flags: {},
+        load: async () => (await import('../commands/cert.ts')).list,
+      },
+      {
+        name: 'revoke',
+        usage: '[options] [<user>]',
+        summary: 'Revokes all certificates of a user, or one certificate',
+        description: 'Every member refuses them from then on, and closes their connections within a second.',
+        flags: {
+          id: {
+            type: 'string',
+            default: '',
+            help: 'revoke only the certificate with this id of `cert list`',
+          },
+          file: { type: 'string', default: '', help: 'revoke only the certificate in this file' },
+        },
+        load: async () => (await import('../commands/cert.ts')).revoke,
+      },
+      {
+        name: 'rotate-ca',
+        usage: '[options]',
+        summary: 'Replaces the authorities of a cluster that quorate init set up',
+        description:
+          'Certificates of the former authority work until it is run with --finish. If it is interrupted, run it again.',
+        flags: {
+          finish: { type: 'bool', default: 'false', help: 'end the trust in the former authorities' },
+          wait: { type: 'duration', default: '30s', help: 'time for all members to take the step' },
+        },
+        load: async () => (await import('../commands/cert-rotate.ts')).rotate,
       },
     ],
   },

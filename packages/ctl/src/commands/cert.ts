@@ -1,31 +1,147 @@
-/** cert issue: makes a client certificate with the authority of `quorate init`. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+/** cert issue, cert list and cert revoke. */
+import { generateKeyPairSync } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import {
+  type Certificate,
+  type CertificateAuthority,
+  isUnsupported,
+  type RevocationTarget,
+} from '@quorate/client/core';
+import { parseCertificates } from '@quorate/go-compat/tls';
+import type { UserCertificate } from '@quorate/offline';
 import type { Run } from '../command.ts';
+import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
+import { displayLine } from '../output/display.ts';
+import { drawTable, type Table } from '../output/table.ts';
 import { setupDirectoryOf } from '../program/setup-directory.ts';
+import { encodeRaw } from '../text/raw-text.ts';
+import { onQuorate } from './bounds.ts';
 import { offline } from './offline.ts';
 
-export const issue: Run = async ({ io }, { args, flags }) => {
+export const MISSING = 'register of certificates';
+const FILES = { key: 'client.key', cert: 'client.crt', ca: 'ca.crt' } as const;
+
+export const nameOf = (user: string): string => displayLine(encodeRaw(user));
+
+export const issue: Run = async (context, { args, flags }) => {
   const [user = ''] = args;
   if (args.length !== 1 || !/^[\p{L}\p{N}_][\p{L}\p{N}_.@:+-]{0,63}$/u.test(user))
     throw badArgs('cert issue takes the name of a user, of up to 64 letters, digits and ._@:+-');
   const validityMs = flags.durationMs('valid-for');
   if (validityMs < 1000) throw badArgs('--valid-for must be at least 1s');
-  const folder = setupDirectoryOf(io.env) ?? '';
-  if (!existsSync(join(folder, 'pki', 'client-ca.key')))
-    throw new CommandError(
-      ExitCode.ERROR,
-      'there is no authority here: run this on a member that `quorate init` or `quorate join` set up, as its user',
-    );
   const out = flags.string('out') || user;
-  const { cert, key, ca } = await offline((tools) => tools.issueUserCertificate(folder, user, validityMs));
-  const files = { 'client.key': key, 'client.crt': cert, 'ca.crt': ca };
-  mkdirSync(out, { recursive: true, mode: 0o700 });
+  const pathOf = (part: keyof typeof FILES): string => join(out, FILES[part]);
+  const parts = Object.keys(FILES) as (keyof typeof FILES)[];
   // A key that is in use must not be replaced.
-  for (const [name, text] of Object.entries(files))
-    writeFileSync(join(out, name), text, { flag: 'wx', mode: 0o600 });
-  io.stdout(
-    `--cacert ${join(out, 'ca.crt')} --cert ${join(out, 'client.crt')} --key ${join(out, 'client.key')}\n`,
-  );
+  const taken = parts.map(pathOf).find((path) => existsSync(path));
+  if (taken !== undefined)
+    throw new CommandError(ExitCode.ERROR, `${taken} exists: name another folder with --out`);
+  const issued = await certificateFor(context, user, validityMs);
+  mkdirSync(out, { recursive: true, mode: 0o700 });
+  for (const part of parts) writeFileSync(pathOf(part), issued[part], { flag: 'wx', mode: 0o600 });
+  context.io.stdout(`--cacert ${pathOf('ca')} --cert ${pathOf('cert')} --key ${pathOf('key')}\n`);
 };
+
+/**
+ * The folder's own key signs if no cluster can: the folder is a copy of the chart's Secret, or the member is
+ * too old.
+ */
+async function certificateFor(context: Context, user: string, validityMs: number): Promise<UserCertificate> {
+  const folder = setupDirectoryOf(context.io.env) ?? '';
+  const hasKey = existsSync(join(folder, 'pki', 'client-ca.key'));
+  const signHere = (): Promise<UserCertificate> =>
+    offline((tools) => tools.issueUserCertificate(folder, user, validityMs));
+  if (hasKey && !existsSync(join(folder, 'endpoint'))) return signHere();
+  const { publicKey, privateKey: key } = generateKeyPairSync('ec', {
+    namedCurve: 'P-256',
+    publicKeyEncoding: { type: 'spki', format: 'pem' },
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+  });
+  return onQuorate(context, MISSING, ({ certificates }) =>
+    certificates.issue(user, publicKey, validityMs).then(
+      (issued) => ({ ...issued, key }),
+      (error: unknown) => (hasKey && isUnsupported(error) ? signHere() : Promise.reject(error)),
+    ),
+  );
+}
+
+export const list: Run = async (context, { args }) => {
+  if (args.length > 0) throw badArgs('cert list takes no arguments');
+  const { certificates, authority } = await onQuorate(context, MISSING, (client) =>
+    client.certificates.list(),
+  );
+  print(context, certificates, authority);
+  if (authority === null) return;
+  const note = (text: string): void => context.io.stderr(`${text}\n`);
+  if (authority.isExposed)
+    note("Warning: a removed member's folder holds the authorities' keys. Run `quoratectl cert rotate-ca`.");
+  if (authority.isOverlapping) note(nextStepOf(authority));
+  if (authority.acceptsUnlisted)
+    note(
+      'Certificates that were made without the cluster, or by an earlier release, work although they are not listed.',
+    );
+};
+
+/** What is left to do while two authorities overlap. */
+export function nextStepOf({ waitingUsers }: CertificateAuthority): string {
+  const issue =
+    waitingUsers.length === 0 ? '' : `Issue new ones for: ${waitingUsers.map(nameOf).join(', ')}\n`;
+  return `Certificates of the former authority still work.\n${issue}Once all programs use their new certificates, run \`quoratectl cert rotate-ca --finish\`.`;
+}
+
+export const revoke: Run = async (context, { args, flags }) => {
+  const [id, file] = [flags.string('id').trim().toLowerCase(), flags.string('file')];
+  if (args.length + [id, file].filter(Boolean).length !== 1)
+    throw badArgs('cert revoke takes one of a user, --id and --file');
+  const target: RevocationTarget = id
+    ? { id }
+    : file
+      ? { certificate: certificateIn(file) }
+      : { user: args[0]! };
+  const revoked = await onQuorate(context, MISSING, ({ certificates }) => certificates.revoke(target));
+  print(context, revoked, null);
+  if ('user' in target)
+    context.io.stderr(`No certificate that ${nameOf(target.user)} has had so far works any longer.\n`);
+};
+
+/** The file may hold the private key too, which must not leave the machine. */
+function certificateIn(file: string): string {
+  const bytes = readFileSync(file);
+  try {
+    return String(parseCertificates(bytes)[0]);
+  } catch (error) {
+    throw badArgs(`${file}: ${(error as Error).message}`);
+  }
+}
+
+function print(
+  context: Context,
+  certificates: readonly Certificate[],
+  authority: CertificateAuthority | null,
+): void {
+  const stateOf = (certificate: Certificate): string => {
+    if (certificate.isRevoked) return 'revoked';
+    if (certificate.expiresAt.getTime() < Date.now()) return 'expired';
+    return certificate.authority === authority?.id ? 'valid' : 'former authority';
+  };
+  const rows = certificates.map((each) => ({
+    id: each.id,
+    user: each.user,
+    state: stateOf(each),
+    expires: each.expiresAt.toISOString().replace('.000', ''),
+    member: each.memberId?.toString(16) ?? '',
+  }));
+  const table: Table = {
+    header: ['id', 'user', 'state', 'expires', 'held by member'],
+    textColumns: 5,
+    rows: rows.map((row) => Object.values({ ...row, user: nameOf(row.user) })),
+  };
+  const waitingMembers = authority?.waitingMembers.map((id) => id.toString(16)) ?? [];
+  context.print({
+    simple: () => (rows.length === 0 ? [] : [drawTable(table)]),
+    json: () => ({ certificates: rows, ...(authority && { authority: { ...authority, waitingMembers } }) }),
+    table: () => table,
+  });
+}

@@ -14,6 +14,7 @@ import {
   ANCESTORS_TABLE,
   alarmFromRow,
   Bucket,
+  copyCertificates,
   copyLimits,
   decodeCounter,
   decodeRevisionKey,
@@ -132,6 +133,7 @@ export class EtcdDatabase {
     });
     const revision = Math.max(newest, this.compactRevision);
     copyLimits(this.file, builder, revision);
+    copyCertificates(this.file, builder);
     return revision;
   }
 

@@ -19,6 +19,7 @@ import {
 } from '@quorate/mvcc';
 import type { ConfState } from '@quorate/raft';
 import { authorize } from '../auth/authorize.ts';
+import { CertificateRegister } from '../certificates/register.ts';
 import { DomainError } from '../errors.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
 import { type KeyLease, KeyLeases } from '../lease/key-leases.ts';
@@ -101,6 +102,7 @@ class AppliedEntry implements Applying {
 }
 
 export class Applier {
+  readonly certificates: CertificateRegister;
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
   readonly settings: StoredSettings;
@@ -110,6 +112,7 @@ export class Applier {
   #unfinished: AppliedEntry | null = null;
 
   constructor(state: ReplicatedState, failpoint: Failpoint) {
+    this.certificates = new CertificateRegister(state.store);
     this.quotas = new Quotas(state.store);
     this.userLimits = new UserLimits(state.store, state.auth);
     this.settings = new StoredSettings(state.store);
@@ -121,6 +124,7 @@ export class Applier {
       quotas: this.quotas,
       userLimits: this.userLimits,
       settings: this.settings,
+      certificates: this.certificates,
       move: this.move,
       failpoint,
     };

@@ -7,6 +7,12 @@
  * from the rows, so nothing can be proposed that has none.
  */
 import { AUTH, LOGIN, LOGOUT } from '../auth/operations.ts';
+import {
+  CERTIFICATE_ISSUE,
+  CERTIFICATE_REVOKE,
+  MEMBER_FOLDER,
+  ROTATION,
+} from '../certificates/operations.ts';
 import { LEASE_CHECKPOINT, LEASE_EXPIRE, LEASE_GRANT, LEASE_REVOKE } from '../lease/operations.ts';
 import { QUOTA_COUNT, QUOTA_DELETE, QUOTA_SET, USER_LIMITS } from '../limits/operations.ts';
 import {
@@ -43,6 +49,10 @@ const TABLE = [
   AUTH,
   LOGIN,
   LOGOUT,
+  CERTIFICATE_ISSUE,
+  CERTIFICATE_REVOKE,
+  MEMBER_FOLDER,
+  ROTATION,
   QUOTA_SET,
   QUOTA_DELETE,
   QUOTA_COUNT,

@@ -2,6 +2,7 @@
 
 import type { Store } from '@quorate/mvcc';
 import type { AuthStore } from '../auth/auth-store.ts';
+import type { CertificateRegister } from '../certificates/register.ts';
 import type { Failpoint } from '../failures/failpoints.ts';
 import type { KeyLeases } from '../lease/key-leases.ts';
 import type { LeaseState } from '../lease/lessor.ts';
@@ -25,6 +26,7 @@ export interface ReplicatedState {
 
 /** What a definition's `apply` may use. The applier makes the parts that it is not given. */
 export interface OperationState extends ReplicatedState {
+  readonly certificates: CertificateRegister;
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
   readonly settings: StoredSettings;

@@ -35,6 +35,7 @@ export interface LogoutOperation {
 
 export interface State {
   readonly auth: AuthStore;
+  readonly certificates: { applyUserDelete(transaction: WriteTransaction, name: string): void };
   readonly userLimits: { applyRemove(transaction: WriteTransaction, user: string): void };
 }
 
@@ -55,9 +56,11 @@ export const AUTH: Definition<AuthChange, State> = {
   },
   access: () => ROOT_ONLY,
   cost: () => 'administers',
-  apply(change, { auth, userLimits }, { transaction }) {
+  apply(change, { auth, certificates, userLimits }, { transaction }) {
     applyAuthChange(auth, transaction, change);
-    if (change.method === 'UserDelete') userLimits.applyRemove(transaction, change.request.name);
+    if (change.method !== 'UserDelete') return;
+    userLimits.applyRemove(transaction, change.request.name);
+    certificates.applyUserDelete(transaction, change.request.name);
   },
   afterCommit: (_, { auth }) => auth.announceChange(false),
 };

@@ -20,6 +20,8 @@ export interface AccessRules {
   readonly isMemberOrigin?: ((origin: string) => boolean) | undefined;
   /** `--client-cert-auth`: callers may expect their certificate to log them in. */
   readonly clientCertAuth?: boolean;
+  /** Whether it does so at the JSON gateway too. With `--setup-dir`, every certificate has a user's name. */
+  readonly gatewayCertAuth?: boolean;
 }
 
 export interface AccessRefusal {

@@ -17,6 +17,8 @@ export function helpText(): string {
     '    Joins that cluster. Both take --client-port and --peer-port, and start the member if they are run again.',
     '  quorate invite [--count 1] [--expires 1h]',
     '    Prints further join commands, and serves them on --invite-port (2382), as init does.',
+    '  quorate readdress [--host HOST] [--client-port PORT] [--peer-port PORT]',
+    '    Gives the stopped member of init or join a new address, with certificates for it, and starts it.',
     '  quorate pod, quorate resize',
     '    Keep the members in step with a StatefulSet. The Helm chart runs them.',
     '  quorate config print [FLAGS]',

@@ -75,7 +75,7 @@ function stateOf({ leader, isLearner, isCutOff, move }: ServedMember): NonNullab
 /** Logs where a browser on this machine finds the console, unless HTTP is served only on Unix sockets. */
 export function announceConsole(
   { log }: Env,
-  { listenClientHttpUrls, listenClientUrls }: ServerConfig,
+  { listenClientHttpUrls, listenClientUrls, tls }: ServerConfig,
   bound: Readonly<Record<'addresses' | 'httpAddresses', readonly string[]>>,
 ): void {
   const [urls, addresses] =
@@ -85,5 +85,8 @@ export function announceConsole(
   const at = urls.findIndex(({ text }) => text.startsWith('http'));
   const address = addresses[at]?.replace(/^(0\.0\.0\.0|\[::\]):/, 'localhost:');
   if (address === undefined) return;
-  log.log('info', 'serving the console', { url: `${urls[at]!.text.split(':')[0]}://${address}${PATH}/` });
+  const [scheme] = urls[at]!.text.split(':');
+  if (scheme === 'https' && tls.client?.trustedCaFile)
+    log.log('info', 'the client port demands a certificate, so open the console with `quoratectl console`');
+  else log.log('info', 'serving the console', { url: `${scheme}://${address}${PATH}/` });
 }

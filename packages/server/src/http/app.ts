@@ -74,7 +74,10 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   const access = new Access(options.access);
   const refusalOf = (request: IncomingMessage): Refusal | null =>
     access.refusal(request) ?? (wouldIgnoreCommonName(request, options) ? COMMON_NAME_REFUSAL : null);
-  const gateway = options.gateway && new Gateway(options.gateway);
+  // A browser shows its certificate for any page, as it does with cookies.
+  const userOf = (request: IncomingMessage): string =>
+    options.access.gatewayCertAuth && access.trustsOrigin(request) ? commonNameOf(request.socket) : '';
+  const gateway = options.gateway && new Gateway({ ...options.gateway, userOf });
   const webSockets = gateway && new WebSocketStreams(gateway, env);
   addReplyHook(app);
   if (options.surface === 'metrics') guardProbes(app, access);
@@ -145,12 +148,13 @@ function createFastify({ env, limits }: ServedMember): FastifyInstance {
   return app;
 }
 
-/** The gateway never takes a common name as the user. As etcd does, it refuses callers who may rely on it. */
+/** A gateway that takes no common name as the user refuses callers who may rely on it, as etcd does. */
 function wouldIgnoreCommonName(
   { url = '', socket }: IncomingMessage,
   { access, gateway, member }: HttpAppOptions,
 ): boolean {
-  if (!access.clientCertAuth || gateway === null || !member.auth.isEnabled) return false;
+  if (!access.clientCertAuth || access.gatewayCertAuth || gateway === null || !member.auth.isEnabled)
+    return false;
   return normalizeUrl(url).startsWith(`${PREFIX}/`) && commonNameOf(socket) !== '';
 }
 

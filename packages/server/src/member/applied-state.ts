@@ -9,6 +9,7 @@ import type { Alarm } from '../apply/alarms.ts';
 import type { Move } from '../apply/move.ts';
 import type { StoredSettings } from '../apply/stored-settings.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
+import type { CertificateRegister } from '../certificates/register.ts';
 import { Listeners } from '../concurrency/listeners.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Quotas } from '../limits/quotas.ts';
@@ -23,6 +24,7 @@ export class AppliedState {
   readonly store: Store;
   readonly lessor: Lessor;
   readonly auth: AuthStore;
+  readonly certificates: CertificateRegister;
   readonly quotas: Quotas;
   readonly userLimits: UserLimits;
   readonly settings: StoredSettings;
@@ -47,6 +49,7 @@ export class AppliedState {
     this.store = store;
     this.lessor = state.leases;
     this.auth = state.auth;
+    this.certificates = resources.applier.certificates;
     this.quotas = resources.applier.quotas;
     this.userLimits = resources.applier.userLimits;
     this.settings = resources.applier.settings;
@@ -147,6 +150,7 @@ export class AppliedState {
     alarms.reload();
     this.lessor.reload();
     this.auth.reload();
+    this.certificates.reload();
     this.quotas.reload();
     this.userLimits.reload();
     this.settings.reload();

@@ -7,6 +7,7 @@ import type { Entry } from '@quorate/raft';
 import type { Move } from '../apply/move.ts';
 import type { Operation } from '../apply/operations.ts';
 import type { StoredSettings } from '../apply/stored-settings.ts';
+import type { CertificateRegister } from '../certificates/register.ts';
 import type { ClusterAdmin } from '../cluster/admin.ts';
 import type { Accounts } from '../config/accounts.ts';
 import type { ActingHost, ConsensusHost, MemberStatus } from '../consensus/host.ts';
@@ -30,6 +31,7 @@ export interface ServedMember
   /** Every buffer that a client can make grow is reserved in one of these. */
   readonly memory: Accounts;
   readonly lessor: Lessor;
+  readonly certificates: CertificateRegister;
   readonly userLimits: UserLimits;
   readonly settings: StoredSettings;
   readonly move: Pick<Move, 'isFollowing' | 'state'>;

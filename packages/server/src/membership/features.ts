@@ -21,6 +21,7 @@ const FEATURES = {
   'member-keys': 1,
   'charged-claims': 2,
   'renewal-window': 2,
+  certificates: 2,
 } as const satisfies Record<string, FeatureLevel>;
 
 export type Feature = keyof typeof FEATURES;

@@ -250,4 +250,3 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     else if (!this.hasEnded) drained?.();
   }
 }
-

@@ -4,6 +4,7 @@ import type { Handler, HandlerTable } from '@quorate/grpc-server';
 import type { WatchStats } from '@quorate/mvcc';
 import type { OwnStatus, Warning } from '@quorate/proto';
 import { type PasswordHasher, Passwords } from '../auth/passwords.ts';
+import type { OwnAuthority } from '../authority/start.ts';
 import { DEFAULT_AUTH } from '../config/auth.ts';
 import { type LiveSettings, ownSettings } from '../config/cluster-settings.ts';
 import { MaintenanceMetrics } from '../member/maintenance-metrics.ts';
@@ -17,6 +18,7 @@ import { intercept } from './auth/interceptor.ts';
 import { methodPolicies } from './auth/policy.ts';
 import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { TokenProvider } from './auth/tokens.ts';
+import { certificateHandlers } from './certificates.ts';
 import { clusterHandlers } from './cluster/cluster.ts';
 import { createElectionService } from './election/election.ts';
 import { ResponseHeader } from './header.ts';
@@ -72,6 +74,8 @@ export interface ServiceOptions {
   readonly hasher?: PasswordHasher;
   /** The common name of a verified client certificate stands for a user. Default false. */
   readonly clientCertAuth?: boolean;
+  /** What issues certificates. Default: nothing does. */
+  readonly authority?: OwnAuthority | null;
 }
 
 export function createServices(member: ServedMember, options: ServiceOptions = {}): Services {
@@ -120,6 +124,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
       }),
       ...limitHandlers(member, header),
       ...settingHandlers(member, header, options.ownSettings ?? ownSettings(member.config), findWarnings),
+      ...certificateHandlers(member, header, options.authority ?? null),
       ...moveHandlers(member, header),
       ...lockHandlers(queue, header),
       ...recipeHandlers(member, header),

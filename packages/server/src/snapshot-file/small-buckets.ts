@@ -6,6 +6,7 @@ import { ALARMS_TABLE } from '../apply/alarms.ts';
 import { LEASES_TABLE } from '../lease/lease.ts';
 import { ANCESTORS_TABLE } from '../membership/ancestors.ts';
 import { encodeId } from '../membership/ids.ts';
+import { certificateBuckets } from './certificate-bucket.ts';
 import { limitBuckets } from './limit-buckets.ts';
 import {
   alarmRow,
@@ -55,7 +56,7 @@ export function smallBuckets(snapshot: StoreSnapshot, clusterId: bigint): SmallB
   }));
   const others = earlier.filter(({ key }) => Buffer.compare(key, own.key) !== 0);
   buckets.push({ name: ANCESTORS_TABLE, rows: sorted([own, ...others]) });
-  buckets.push(...limitBuckets(snapshot));
+  buckets.push(...limitBuckets(snapshot), ...certificateBuckets(snapshot));
   return buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 

@@ -79,11 +79,15 @@ function serve(data: ThreadData): void {
   });
   const credentials = data.tls && new MirroredCredentials(data.tls.credentials);
   const tls = data.tls && new TlsEndpoint(data.tls.config, credentials!, { env });
+  tls?.enforce(data.tls!.rules);
 
   channel.onObject = (message) => {
     switch (message.kind) {
       case 'connection':
         accept(message.socket, message.input, message.security);
+        break;
+      case 'client-rules':
+        tls!.enforce(message.rules);
         break;
       case 'credentials':
         credentials!.replace(message.credentials);

@@ -39,6 +39,9 @@ export class MirroredCredentials implements CredentialSource {
     this.#onChange = onChange;
   }
 
+  /** The main thread sends what it reads. */
+  async reload(): Promise<void> {}
+
   close(): void {
     this.#onChange = null;
   }

@@ -6,6 +6,7 @@ import type { TlsConfig } from '../config/tls.ts';
 import type { LogLevel } from '../env.ts';
 import type { HistogramSnapshot } from '../telemetry/histogram.ts';
 import type { Labels } from '../telemetry/metrics-source.ts';
+import type { ClientRules } from '../tls/client-rules.ts';
 import type { CredentialsCopy } from '../tls/credentials.ts';
 import type { Security } from '../tls/listen.ts';
 import type { PulseWords } from './pulse.ts';
@@ -20,7 +21,11 @@ export interface ThreadData {
   readonly servesHttp: boolean;
   readonly extensiveMetrics: boolean;
   readonly slowRequestMs: number;
-  readonly tls: { readonly config: TlsConfig; readonly credentials: CredentialsCopy } | null;
+  readonly tls: {
+    readonly config: TlsConfig;
+    readonly credentials: CredentialsCopy;
+    readonly rules: ClientRules;
+  } | null;
   readonly backlog: SharedArrayBuffer;
   readonly sharedGauges: SharedArrayBuffer;
   readonly permitBoard: SharedArrayBuffer;
@@ -43,6 +48,7 @@ export type ToThread =
       readonly input: Uint8Array;
       readonly security: Security;
     }
+  | { readonly kind: 'client-rules'; readonly rules: ClientRules }
   | { readonly kind: 'credentials'; readonly credentials: CredentialsCopy }
   /** Null turns them off, which only saves futile requests: `read-permits.ts` decides for every batch. */
   | { readonly kind: 'cached-gets'; readonly keyCache: SharedArrayBuffer | null }

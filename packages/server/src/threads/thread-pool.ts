@@ -78,6 +78,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     ]);
     member.auth.observers.add({ onChange: () => this.#broadcast(this.#cachedGetsSwitch()) });
     options.calls.changed.add(() => this.#broadcast(this.#cachedGetsSwitch()));
+    tls?.rulesChanged.add((rules) => this.#broadcast({ kind: 'client-rules', rules }));
     tls?.reloaded.add(() => this.#broadcast({ kind: 'credentials', credentials: tls.copyCredentials() }));
   }
 
@@ -212,7 +213,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
         servesHttp: http !== undefined,
         extensiveMetrics: config.extensiveMetrics,
         slowRequestMs: config.slowRequestMs,
-        tls: tls && { config: config.tls.client!, credentials: tls.copyCredentials() },
+        tls: tls && { config: config.tls.client!, credentials: tls.copyCredentials(), rules: tls.rules },
         backlog: this.#backlog.memory,
         sharedGauges: this.sharedGauges,
         permitBoard: this.#permitBoard.memory,

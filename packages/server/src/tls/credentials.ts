@@ -47,6 +47,9 @@ export class Credentials implements MetricsSource {
   #timer: Timer | null = null;
   #isClosed = false;
   #isStuck = false;
+  #onChange = (): void => {};
+  /** The latest round of reads. */
+  #round: Promise<void> = Promise.resolve();
 
   /** @throws ConfigError when a file is missing or unusable */
   static async load(config: TlsConfig, env: Env): Promise<Credentials> {
@@ -108,25 +111,34 @@ export class Credentials implements MetricsSource {
   watch(onChange: () => void): void {
     if (this.#isClosed) return;
     this.#warnOfExpiry();
-    const changed = (): void => {
-      this.#contexts = {};
-      onChange();
-    };
+    this.#onChange = onChange;
     this.#timer = this.#env.setTimer(RELOAD_INTERVAL_MS, async () => {
-      const { crl, ca, certificate, client_certificate } = this.#files;
       this.#timer = this.#env.setTimer(STUCK_READ_MS, () => {
         this.#isStuck = true;
         this.#env.log.log('warn', 'reading a TLS file hangs; none is reloaded meanwhile', {
           scope: this.#config.scope,
         });
       });
-      // One at a time, so that a hung mount cannot take the whole thread pool from the WAL.
-      for (const file of [crl, ca, certificate, client_certificate])
-        await file?.reload(this.#env.log, changed);
+      await this.reload();
       this.#timer.cancel();
       this.#isStuck = false;
       this.watch(onChange);
     });
+  }
+
+  /** Reads the files now, after any round that is under way. */
+  reload(): Promise<void> {
+    const { crl, ca, certificate, client_certificate } = this.#files;
+    const changed = (): void => {
+      this.#contexts = {};
+      this.#onChange();
+    };
+    this.#round = this.#round.then(async () => {
+      // One at a time, so that a hung mount cannot take the whole thread pool from the WAL.
+      for (const file of [crl, ca, certificate, client_certificate])
+        await file?.reload(this.#env.log, changed);
+    });
+    return this.#round;
   }
 
   close(): void {

@@ -16,16 +16,19 @@ import { WorkQueue } from '@quorate/runtime';
 import type { Disk } from '@quorate/wal';
 import { Listeners } from '../concurrency/listeners.ts';
 import type { TlsConfig } from '../config/tls.ts';
-import type { Env } from '../env.ts';
+import type { Env, Timer } from '../env.ts';
 import { ThrottledLog } from '../logging/throttled-log.ts';
 import type { MetricsSink, MetricsSource } from '../telemetry/metrics-source.ts';
 import { StuckWrites } from '../unsafe/stuck-writes.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
+import type { ClientRules } from './client-rules.ts';
 import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';
 import { handshake, verifyClient } from './handshake.ts';
 import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.ts';
 
 const LOG_INTERVAL_MS = 60_000;
+/** A caller who revokes its own certificate gets the answer within this time. */
+const CLOSE_DELAY_MS = 200;
 /** The first byte of a TLS handshake record. No HTTP request starts with it. */
 const HANDSHAKE_RECORD = 0x16;
 
@@ -57,6 +60,7 @@ export async function openTlsEndpoint(config: TlsConfig, options: TlsEndpointOpt
 export class TlsEndpoint implements MetricsSource {
   /** Reports that a certificate, the CA bundle or the revocation list has changed. */
   readonly reloaded = new Listeners<void>();
+  readonly rulesChanged = new Listeners<ClientRules>();
   readonly #config: TlsConfig;
   readonly #env: Env;
   readonly #timeoutMs: number;
@@ -73,6 +77,7 @@ export class TlsEndpoint implements MetricsSource {
   readonly #refusals = new Map<TlsRefusalReason, number>();
   readonly #accepted = new Set<Socket>();
   readonly #stuckWrites: StuckWrites;
+  #closeTimer: Timer | null = null;
 
   constructor(config: TlsConfig, credentials: CredentialSource, options: Omit<TlsEndpointOptions, 'disk'>) {
     this.#config = config;
@@ -86,9 +91,32 @@ export class TlsEndpoint implements MetricsSource {
     this.#verifications = new WorkQueue(options.env, 'handshakes');
     this.#stuckWrites = new StuckWrites(options.env, this.#timeoutMs);
     credentials.watch(() => {
-      for (const [socket, refusal] of this.#policy.revokedConnections()) this.#refuse(socket, refusal);
+      this.#closeRevoked();
       this.reloaded.emit();
     });
+  }
+
+  get trusted(): readonly X509Certificate[] {
+    return this.#credentials.trusted;
+  }
+
+  get rules(): ClientRules {
+    return this.#policy.rules;
+  }
+
+  /** The rules apply to new connections at once, and to open ones a moment later. */
+  enforce(rules: ClientRules): void {
+    this.#policy.rules = rules;
+    this.#closeTimer ??= this.#env.setTimer(CLOSE_DELAY_MS, () => {
+      this.#closeTimer = null;
+      this.#closeRevoked();
+    });
+    this.rulesChanged.emit(rules);
+  }
+
+  /** Reads the files without waiting for the next poll. */
+  reload(): Promise<void> {
+    return this.#credentials.reload();
   }
 
   copyCredentials(): CredentialsCopy {
@@ -184,7 +212,12 @@ export class TlsEndpoint implements MetricsSource {
   close(): void {
     this.#credentials.close();
     this.#stuckWrites.close();
+    this.#closeTimer?.cancel();
     for (const socket of this.#accepted) socket.destroy();
+  }
+
+  #closeRevoked(): void {
+    for (const [socket, refusal] of this.#policy.revokedConnections()) this.#refuse(socket, refusal);
   }
 
   async #secure(raw: Socket, address: string | undefined): Promise<TLSSocket | null> {

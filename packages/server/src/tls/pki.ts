@@ -92,6 +92,12 @@ export class Pki {
     return certificatesIn(readFileSync(this.pathOf(name, 'crt'), 'utf8'));
   }
 
+  /** The trusted authorities that stay when the overlap ends. */
+  lasting(name: AuthorityName): X509Certificate[] {
+    const former = this.#former(name);
+    return this.trusted(name).filter(({ raw }) => !former.some((each) => each.raw.equals(raw)));
+  }
+
   /** The authority that issues. */
   issuer(name: AuthorityName): KeyPair {
     const key = createPrivateKey(readFileSync(this.pathOf(name, 'key')));
@@ -173,6 +179,7 @@ export class Pki {
 
   /** Takes over what `successors` made. `authorityId` changes last, and `renewDue` does the rest. */
   adopt(authorities: Authorities): void {
+    this.rememberPins(this.trusted('peer-ca').map(pinOf));
     for (const name of AUTHORITIES) this.#writeAuthority(name, authorities[name]);
   }
 
@@ -181,12 +188,8 @@ export class Pki {
     for (const name of Object.keys(ISSUERS) as OwnName[])
       if (this.certificate(name).verify(this.issuer(ISSUERS[name]).certificate.publicKey))
         replaceFile(this.pathOf(name, 'crt'), this.certificate(name).toString());
-    this.rememberPins(this.trusted('peer-ca').map(pinOf));
-    for (const name of AUTHORITIES) {
-      const former = this.#former(name);
-      const kept = this.trusted(name).filter(({ raw }) => !former.some((each) => each.raw.equals(raw)));
-      this.#writeAuthority(name, { ...this.read(name), cert: kept.join('') });
-    }
+    for (const name of AUTHORITIES)
+      this.#writeAuthority(name, { ...this.read(name), cert: this.lasting(name).join('') });
   }
 
   /**

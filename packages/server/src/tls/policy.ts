@@ -1,14 +1,16 @@
 /**
- * What is required of the other end's certificate once OpenSSL has verified it: an allowed name, and no
- * revoked certificate in its chain. The same rules apply to accepted and to dialled connections.
+ * What is required of the other end's certificate once OpenSSL has verified it: an allowed name, no revoked
+ * certificate in its chain, and for a client the cluster's own rules. The same applies to accepted and to
+ * dialled connections.
  */
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { coversHost, isSelfIssued, mayIssue, signedChain } from '@quorate/go-compat/tls';
 import { commonNameIn } from '@quorate/grpc-server';
 import type { TlsConfig } from '../config/tls.ts';
+import { type ClientRules, NO_RULES, whyRefused } from './client-rules.ts';
 import type { CredentialSource } from './credentials.ts';
-import { serialOf } from './der.ts';
+import { keyIdOf, serialOf } from './der.ts';
 
 /** Why a connection is refused: the `reason` label of `quorate_tls_refused_total`. */
 export type TlsRefusalReason = 'handshake' | 'timeout' | 'untrusted' | 'revoked' | 'name' | 'address';
@@ -23,11 +25,19 @@ export class TlsRefusal extends Error {
   }
 }
 
+/** What may be revoked under an open connection. */
+interface Admitted {
+  readonly id: string;
+  readonly user: string;
+  /** Those of its chain. Empty without a revocation list. */
+  readonly serials: readonly string[];
+}
+
 export class CertificatePolicy {
+  rules: ClientRules = NO_RULES;
   readonly #config: TlsConfig;
   readonly #credentials: CredentialSource;
-  /** The serial numbers that each open connection depends on. Empty without a revocation list. */
-  readonly #serials = new Map<TLSSocket, readonly string[]>();
+  readonly #open = new Map<TLSSocket, Admitted>();
 
   constructor(config: TlsConfig, credentials: CredentialSource) {
     this.#config = config;
@@ -42,26 +52,35 @@ export class CertificatePolicy {
   /** Checks the certificate, and remembers the connection for `revokedConnections`. @throws TlsRefusal */
   admit(socket: TLSSocket, peer: DetailedPeerCertificate, nowMs: number): void {
     this.#checkNames(peer);
-    if (!this.needsIssuers) return;
-    const chain = signedChain(peer, this.#credentials.trusted, nowMs);
-    if (chain === null)
-      throw new TlsRefusal('untrusted', 'the certificate chain does not lead to a trusted CA');
-    if (this.#config.crlFile === null) return;
-    // A root cannot be revoked, and often has the same serial number as the first certificate it issued.
-    const revocable = chain.length > 1 && isSelfIssued(chain.at(-1)!) ? chain.slice(0, -1) : chain;
-    const serials = revocable.map(({ raw }) => serialOf(raw));
-    const refusal = this.#revocationOf(serials);
+    const admitted = {
+      id: keyIdOf(peer.raw),
+      user: commonNameIn(peer),
+      serials: this.#serialsOf(peer, nowMs),
+    };
+    const refusal = this.#revocationOf(admitted);
     if (refusal !== null) throw refusal;
-    this.#serials.set(socket, serials);
-    socket.once('close', () => this.#serials.delete(socket));
+    this.#open.set(socket, admitted);
+    socket.once('close', () => this.#open.delete(socket));
   }
 
   /** Open connections whose certificate has been revoked since they were admitted. */
   *revokedConnections(): Iterable<readonly [TLSSocket, TlsRefusal]> {
-    for (const [socket, serials] of this.#serials) {
-      const refusal = this.#revocationOf(serials);
+    for (const [socket, admitted] of this.#open) {
+      const refusal = this.#revocationOf(admitted);
       if (refusal !== null) yield [socket, refusal];
     }
+  }
+
+  /** @throws TlsRefusal */
+  #serialsOf(peer: DetailedPeerCertificate, nowMs: number): string[] {
+    if (!this.needsIssuers) return [];
+    const chain = signedChain(peer, this.#credentials.trusted, nowMs);
+    if (chain === null)
+      throw new TlsRefusal('untrusted', 'the certificate chain does not lead to a trusted CA');
+    if (this.#config.crlFile === null) return [];
+    // A root cannot be revoked, and often has the same serial number as the first certificate it issued.
+    const revocable = chain.length > 1 && isSelfIssued(chain.at(-1)!) ? chain.slice(0, -1) : chain;
+    return revocable.map(({ raw }) => serialOf(raw));
   }
 
   #checkNames(peer: DetailedPeerCertificate): void {
@@ -76,8 +95,10 @@ export class CertificatePolicy {
     }
   }
 
-  #revocationOf(serials: readonly string[]): TlsRefusal | null {
+  #revocationOf({ id, user, serials }: Admitted): TlsRefusal | null {
     const serial = serials.find((each) => this.#credentials.isRevoked(each));
-    return serial === undefined ? null : new TlsRefusal('revoked', `certificate serial ${serial} is revoked`);
+    const why =
+      serial === undefined ? whyRefused(this.rules, id, user) : `certificate serial ${serial} is revoked`;
+    return why === null ? null : new TlsRefusal('revoked', why);
   }
 }

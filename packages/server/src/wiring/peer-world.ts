@@ -37,7 +37,7 @@ export function peerWorld(config: ServerConfig, world: World, tls: TlsEndpoint |
     resolveHost: world.resolveHost ?? firstAddress,
     network: async (owner) => {
       const signingKey = openSigningKey(world.disk, walDirectoryOf(config.dataDir, config.walDir), world.env);
-      const keys = hasMutualTls(config)
+      const keys = isCertificateProof(config)
         ? { signingKey, directory: { ...owner.keyDirectory, requiresProof: () => false }, isWarned: false }
         : { signingKey, directory: owner.keyDirectory, isWarned: guardedClusters.has(owner.clusterId) };
       network = await openNetwork(config, { ...owner, keys }, tls);
@@ -51,9 +51,12 @@ export function peerWorld(config: ServerConfig, world: World, tls: TlsEndpoint |
   };
 }
 
-/** Then a certificate is the proof, which also serves where a key would not be recognised. */
-function hasMutualTls({ tls, listenPeerUrls }: ServerConfig): boolean {
-  return (tls.peer?.trustedCaFile ?? null) !== null && listenPeerUrls.every(isSecure);
+/**
+ * With mutual TLS a certificate is the proof, which also serves where a key would not be recognised. That is
+ * not so with `--setup-dir`, where a member that has been removed can still make certificates.
+ */
+function isCertificateProof({ tls, listenPeerUrls, setupDir }: ServerConfig): boolean {
+  return setupDir === null && (tls.peer?.trustedCaFile ?? null) !== null && listenPeerUrls.every(isSecure);
 }
 
 async function openNetwork(

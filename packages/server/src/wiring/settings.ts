@@ -114,6 +114,7 @@ export function httpConfig(config: ServerConfig): Omit<HttpFrontConfig, 'transpo
       origins: config.corsOrigins,
       ownUrls: config.advertiseClientUrls,
       clientCertAuth: config.clientCertAuth,
+      gatewayCertAuth: config.setupDir !== null,
     },
     extensiveMetrics: config.extensiveMetrics,
     maxMessageBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,

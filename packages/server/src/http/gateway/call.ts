@@ -1,8 +1,7 @@
 /**
  * What the gateway's unary and streaming calls share: metadata, deadline, cancellation and metrics.
  *
- * They implement the same call interfaces as the gRPC transport, so services cannot tell them apart. A client
- * certificate never identifies a gateway caller (CVE-2018-16886).
+ * They implement the same call interfaces as the gRPC transport, so services cannot tell them apart.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import {
@@ -21,6 +20,8 @@ export interface CallOptions {
   readonly kind: Handler['kind'];
   readonly headers: IncomingHttpHeaders;
   readonly peer: string;
+  /** The user that the caller's own certificate stands for, if the gateway takes that. */
+  readonly user?: string;
   readonly env: Env;
   readonly observer: CallObserver | null;
 }
@@ -30,7 +31,7 @@ export abstract class GatewayCall implements CallContext {
   readonly metadata: Metadata;
   readonly deadlineMs: number;
   readonly peer: string;
-  readonly peerCommonName = '';
+  readonly peerCommonName: string;
   cancelled = false;
   protected readonly observer: CallObserver | null;
   protected readonly env: Env;
@@ -44,7 +45,9 @@ export abstract class GatewayCall implements CallContext {
   constructor(options: CallOptions) {
     const timeoutMs = timeoutOf(options.headers);
     this.path = options.path;
-    this.metadata = metadataOf(options.headers);
+    this.peerCommonName = options.user ?? '';
+    // With `Accept`, the metadata would say that the certificate is a proxy's, which stands for nobody.
+    this.metadata = metadataOf(options.user ? { ...options.headers, accept: undefined } : options.headers);
     this.peer = options.peer;
     this.observer = options.observer;
     this.env = options.env;

@@ -41,6 +41,8 @@ export interface GatewayOptions {
   readonly maxMessageBytes: number;
   /** Receives the same call events as from the gRPC transport. */
   readonly observer: CallObserver | null;
+  /** The user that a request's certificate stands for, or the empty name. Default: none does. */
+  readonly userOf?: (request: IncomingMessage) => string;
 }
 
 /** Responses up to this size are converted in one step and get a Content-Length. */
@@ -188,7 +190,8 @@ export class Gateway {
     const { socket } = request;
     const { env, observer } = this.#options;
     const peer = peerAddressOf(socket);
-    return { path: method.path, kind, headers: headersOf(request), peer, env, observer };
+    const user = this.#options.userOf?.(request) ?? '';
+    return { path: method.path, kind, headers: headersOf(request), peer, user, env, observer };
   }
 }
 

@@ -1,7 +1,7 @@
 /** Turns the credentials of a call into a verdict: a token if there is one, else the client certificate. */
 
 import type { CallContext } from '@quorate/grpc-server';
-import { metadataKeys } from '@quorate/proto';
+import { metadataKeys, services } from '@quorate/proto';
 import { AllLeasesCheck } from '../../auth/all-leases-check.ts';
 import { type AuthorizationState, authorize, type Denial, readsEverything } from '../../auth/authorize.ts';
 import { LeaseCoverage } from '../../auth/lease-coverage.ts';
@@ -12,6 +12,7 @@ import type { Identity, TokenProvider } from './tokens.ts';
 
 const BEARER = 'Bearer ';
 const GATEWAY_HEADER = 'grpcgateway-accept';
+const { Status, Alarm } = services['etcdserverpb.Maintenance'];
 
 export class Authenticator {
   readonly member: ServedMember;
@@ -47,7 +48,11 @@ export class Authenticator {
     if (access === null) return caller;
     if (caller?.revision !== undefined && caller.revision < auth.revision && touchesKeys(access))
       return 'AUTH_OLD_REVISION';
-    return this.authorize(caller, access) ?? caller;
+    // Health checks often have a certificate whose name is no user, and etcd answers these two for them.
+    const isHealthCheck = call.path === Status.path || call.path === Alarm.path;
+    return (
+      (isHealthCheck ? authorize(this.#state, caller, access) : this.authorize(caller, access)) ?? caller
+    );
   }
 
   /** Whose valid credentials the call has, whatever they allow. */
@@ -58,7 +63,14 @@ export class Authenticator {
 
   /** Checks a caller that was admitted before against the permissions as they are now. */
   authorize(caller: Caller | null, access: Access): Denial | null {
-    return authorize(this.#state, caller, access);
+    const { auth } = this.#state;
+    // A certificate outlives its user. The applier cannot have this rule, since it must replay old logs.
+    const isNoUser =
+      auth.isEnabled &&
+      caller !== null &&
+      caller.user !== REGISTRY_CALLER.user &&
+      !auth.users.has(caller.user);
+    return authorize(this.#state, caller, access) ?? (isNoUser ? 'PERMISSION_DENIED' : null);
   }
 
   /**

@@ -205,6 +205,10 @@ export function methodPolicies(maxTxnOps: number): ReadonlyMap<string, MethodPol
       QuotaList: reads(
         derived('read', quorate.QuotaList, ({ prefix, own }) => (own ? ANY_USER : readPrefix(prefix))),
       ),
+      CertificateIssue: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
+      CertificateList: reads(fixed('read', ROOT_ONLY), { following: true }),
+      CertificateRevoke: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
+      AuthorityRotate: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
       Move: changes(fixed('confirmed', ROOT_ONLY), { following: true }),
       LimitSet: changes(fixed('write', ROOT_ONLY)),
       SettingSet: changes(fixed('write', ROOT_ONLY), { following: true }),

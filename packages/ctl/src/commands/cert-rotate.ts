@@ -1,0 +1,33 @@
+/** cert rotate-ca. Each step is one entry of the log, so an interrupted command leaves nothing half done. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Run } from '../command.ts';
+import { badArgs, CommandError, ExitCode } from '../exit.ts';
+import { onQuorate } from './bounds.ts';
+import { MISSING, nameOf, nextStepOf } from './cert.ts';
+
+const POLL_MS = 200;
+
+export const rotate: Run = async (context, { args, flags }) => {
+  if (args.length > 0) throw badArgs('cert rotate-ca takes no arguments');
+  const endMs = performance.now() + flags.durationMs('wait');
+  await onQuorate(context, MISSING, async ({ certificates, cluster }) => {
+    await (flags.bool('finish') ? certificates.finishRotation() : certificates.rotateAuthority());
+    for (; ; await sleep(POLL_MS)) {
+      const authority = (await certificates.list()).authority!;
+      const { id, isOverlapping, waitingMembers } = authority;
+      if (waitingMembers.length === 0) {
+        const rest = isOverlapping ? nextStepOf(authority) : 'They trust no former one.';
+        return context.io.stdout(`All members use the authority ${id}. ${rest}\n`);
+      }
+      if (performance.now() < endMs) continue;
+      const late = (await cluster.memberList()).members.filter((member) =>
+        waitingMembers.includes(member.id),
+      );
+      const names = late.map((member) => nameOf(member.name) || member.id.toString(16)).join(', ');
+      throw new CommandError(
+        ExitCode.ERROR,
+        `these members have not taken the step yet, and will once they run: ${names}. Start them, or remove them, and run this again`,
+      );
+    }
+  });
+};
