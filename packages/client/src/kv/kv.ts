@@ -64,7 +64,6 @@ export class Kv {
   /** @internal */
   readonly rpc: Caller;
 
-  /** @internal */
   constructor(rpc: Caller) {
     this.rpc = rpc;
   }

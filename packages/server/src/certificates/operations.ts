@@ -28,7 +28,7 @@ export interface RotationOperation {
   readonly rotation: Rotation;
 }
 
-interface State {
+export interface State {
   readonly certificates: CertificateRegister;
 }
 
