@@ -5,10 +5,10 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"log"
-	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -26,6 +26,8 @@ const (
 	proposers    = 256
 	commandBytes = 256
 )
+
+var usesTan = flag.Bool("tan", false, "use the append-only log Tan in place of the default, Pebble")
 
 // counter adds up the sizes of its commands.
 type counter struct{ total uint64 }
@@ -65,8 +67,9 @@ func start(id uint64, dir string, addresses []string) *dragonboat.NodeHost {
 		members[uint64(at+1)] = address
 	}
 	hostConfig := config.NodeHostConfig{NodeHostDir: dir, RTTMillisecond: 100, RaftAddress: members[id]}
-	// Tan is its append-only log, which takes less work for an entry than the default, Pebble.
-	hostConfig.Expert.LogDBFactory = tan.Factory
+	if *usesTan {
+		hostConfig.Expert.LogDBFactory = tan.Factory
+	}
 	host := must(dragonboat.NewNodeHost(hostConfig))
 	create := func(uint64, uint64) statemachine.IStateMachine { return &counter{} }
 	replica := config.Config{ShardID: shard, ReplicaID: id, ElectionRTT: 10, HeartbeatRTT: 1, CheckQuorum: true}
@@ -77,8 +80,9 @@ func start(id uint64, dir string, addresses []string) *dragonboat.NodeHost {
 }
 
 func main() {
-	id := must(strconv.ParseUint(os.Args[1], 10, 64))
-	host := start(id, os.Args[2], strings.Split(os.Args[3], ","))
+	flag.Parse()
+	id := must(strconv.ParseUint(flag.Arg(0), 10, 64))
+	host := start(id, flag.Arg(1), strings.Split(flag.Arg(2), ","))
 	for {
 		if leader, _, isKnown, _ := host.GetLeaderID(shard); isKnown && leader == id {
 			break
@@ -104,11 +108,11 @@ func main() {
 			}
 		}()
 	}
-	time.Sleep(must(time.ParseDuration(os.Args[4] + "s")))
+	time.Sleep(must(time.ParseDuration(flag.Arg(3) + "s")))
 	fmt.Println("measuring")
 	measuring.Store(true)
 	before, began := commits.Load(), time.Now()
-	time.Sleep(must(time.ParseDuration(os.Args[5] + "s")))
+	time.Sleep(must(time.ParseDuration(flag.Arg(4) + "s")))
 	result := map[string]any{"commits": commits.Load() - before, "seconds": time.Since(began).Seconds()}
 	measuring.Store(false)
 	latenciesMs := make([]float64, len(latencies))

@@ -13,8 +13,9 @@ import type { NodeResult } from './node.ts';
 export const RAFT_LIBRARY_CASE = 'raft library: 256 bytes, 256 proposers, three processes';
 
 const RIVALS = [
-  { name: 'dragonboat v4, Tan', module: 'benchmarks/dragonboat' },
-  { name: 'hashicorp/raft, raft-wal', module: 'benchmarks/hashicorp-raft' },
+  { name: 'dragonboat v4', module: 'benchmarks/dragonboat', flags: [] },
+  { name: 'dragonboat v4, Tan', module: 'benchmarks/dragonboat', flags: ['-tan'] },
+  { name: 'hashicorp/raft, raft-wal', module: 'benchmarks/hashicorp-raft', flags: [] },
 ];
 
 export interface Course {
@@ -30,9 +31,9 @@ export interface Course {
 export async function compareRaftLibraries(course: Course): Promise<string> {
   const ours = [process.execPath, '--conditions=@quorate/source', join(import.meta.dirname, 'node.ts')];
   const libraries = [{ name: '@quorate/raft-node', command: ours, runs: [] as Figures[] }];
-  for (const { name, module } of course.hasRival ? RIVALS : []) {
+  for (const { name, module, flags } of course.hasRival ? RIVALS : []) {
     const built = await buildGo({ module, programs: { node: '.' } });
-    if (built !== null) libraries.push({ name, command: [join(built, 'node')], runs: [] });
+    if (built !== null) libraries.push({ name, command: [join(built, 'node'), ...flags], runs: [] });
   }
   for (let repeat = 1; repeat <= course.repeats; repeat++) {
     for (const { name, command, runs } of libraries) {
