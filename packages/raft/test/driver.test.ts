@@ -203,6 +203,23 @@ describe('driver', () => {
     expect(saved).toEqual([1, 1, 3]);
   });
 
+  it('applies a change of members only once its commit is synced', async () => {
+    let syncedCommit = 0;
+    class LazyDisk extends MemoryDriverStorage {
+      override save(step: SaveStep): void {
+        super.save(step);
+        if (step.mustSync) syncedCommit = this.initialState().hardState.commit;
+      }
+    }
+    const cluster = new Cluster();
+    cluster.add(1n, [], new LazyDisk({ ...EMPTY_CONF, voters: [1n] }));
+    const driver = cluster.drivers.get(1n)!;
+    driver.campaign();
+    await cluster.settle();
+    await driver.changeMembers({ transition: 'auto', steps: [{ kind: 'add-learner', id: 2n }] });
+    expect(syncedCommit).toBe(driver.status().lastIndex);
+  });
+
   it('takes a failed write as final', async () => {
     class BrokenDisk extends MemoryDriverStorage {
       broken = false;
