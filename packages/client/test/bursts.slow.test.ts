@@ -64,7 +64,7 @@ test('the time that a program takes to make a burst does not count for the calls
 test('a burst ends in time when the server is silent', async () => {
   const { client } = start(['a']);
   const burst = Promise.all(Array.from({ length: 2_500 }, () => outcome(client.kv.put('k', 'v'))));
-  await vi.advanceTimersByTimeAsync(10_000);
+  await vi.advanceTimersByTimeAsync(10_100);
   const counts = Object.entries(Object.groupBy(await burst, String)).map(([text, all]) => [
     text,
     all!.length,
@@ -108,3 +108,21 @@ test('calls that wait for a lock leave room for the one that releases it', () =>
   expect(open.get('a')!.size).toBe(1_001);
   client.close();
 });
+
+test.each(['a timeout', 'a signal', 'close'])(
+  'a burst that ends by %s leaves turns to other work',
+  async (cause) => {
+    vi.useRealTimers();
+    const { client } = start(['a']);
+    const aborter = new AbortController();
+    const options = { signal: aborter.signal, timeoutMs: cause === 'a timeout' ? 1 : 60_000 };
+    let ended = 0;
+    for (let call = 0; call < 5_000; call++) client.kv.get('k', options).catch(() => ended++);
+    if (cause === 'a signal') aborter.abort();
+    if (cause === 'close') client.close();
+    for (let before = 0; ended < 5_000; before = ended) {
+      await new Promise(setImmediate);
+      expect(ended - before).toBeLessThanOrEqual(512);
+    }
+  },
+);

@@ -1,7 +1,7 @@
 /**
  * Adds the client URLs of the cluster's voters to a client's endpoints, and keeps them up to date. The
  * endpoints that the user gave stay, because members may advertise addresses that cannot be reached from
- * here.
+ * here. An address may even lead to another cluster, so it gets no call before it has named its own.
  */
 import { type Address, parseAddress } from '../rpc/address.ts';
 import type { RpcClient } from '../rpc/rpc-client.ts';
@@ -29,7 +29,8 @@ export function followMembers(rpc: RpcClient, cluster: Cluster): void {
     schedule(INTERVAL_MS);
     if (endpoints.state.state !== 'connected') return;
     try {
-      endpoints.setDiscovered(urlsOf((await cluster.memberList()).members, given));
+      const { header, members } = await cluster.memberList();
+      endpoints.setDiscovered(urlsOf(members, given), header.clusterId);
     } catch {
       // The endpoints stay as they are until the next attempt. The `onCall` hook sees why it failed.
     }

@@ -10,6 +10,7 @@
 import { asClientError, type ClientError, localError } from '../base/errors.ts';
 import { type CallOptions, defaults } from '../base/options.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
+import { Pacer } from './pacer.ts';
 import type { Token, TokenCache } from './token.ts';
 
 /** Node fires longer timers immediately. */
@@ -18,15 +19,23 @@ export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 const MAX_TIMEOUT_MS = 1e12;
 /** Enough for 20,000 calls a second at a round trip of 50 ms. */
 const MAX_OPEN_CALLS = 1_000;
+/** More than can start at once, so only a run of jobs that have ended while they waited is cut off. */
+const MAX_TAKEN_AT_ONCE = 10_000;
 const NO_TOKEN: Token = { value: undefined };
+
+/** One timer for the jobs that are due in the same millisecond. Node would fire all of theirs in one turn. */
+interface Alarm {
+  /** In epoch ms. */
+  readonly time: number;
+  readonly jobs: Set<Job>;
+  readonly timer: ReturnType<typeof setTimeout>;
+}
 
 /** A unary call, or the wait for the endpoint of a stream. Its public fields belong to the `Dispatcher`. */
 export abstract class Job {
   /** In epoch ms. */
   deadline = 0;
-  /** When `timer` fires. */
-  timerDeadline = 0;
-  timer: ReturnType<typeof setTimeout> | undefined;
+  alarm: Alarm | undefined;
   queue: JobQueue | null = null;
   previous: Job | null = null;
   next: Job | null = null;
@@ -52,6 +61,8 @@ export abstract class Job {
 /** A linked list, since jobs leave it at any place and a set is slow to take the first from. */
 class JobQueue {
   first: Job | null = null;
+  /** While it is set, no job is taken. */
+  resumption: ReturnType<typeof setTimeout> | undefined;
   private last: Job | null = null;
 
   add(job: Job): void {
@@ -74,6 +85,7 @@ class JobQueue {
 export class Dispatcher {
   /** When a server last answered a unary call, in epoch ms. */
   answeredAt = 0;
+  isClosed = false;
   private readonly endpoints: Endpoints;
   private readonly tokens: TokenCache;
   private readonly callTimeoutMs: number;
@@ -83,6 +95,9 @@ export class Dispatcher {
     AbortSignal,
     { readonly jobs: Set<Job>; readonly onAbort: () => void }
   >();
+  /** Those that have not fired, by their time. */
+  private readonly alarms = new Map<number, Alarm>();
+  private readonly pacer = new Pacer();
   private readonly counted = new JobQueue();
   private readonly uncounted = new JobQueue();
   private readonly awaitingLogin = new JobQueue();
@@ -90,7 +105,6 @@ export class Dispatcher {
   private redial: ReturnType<typeof setTimeout> | undefined;
   /** When the program yielded after jobs had begun to wait, in epoch ms. Until then none could advance. */
   private yieldedAt = 0;
-  private isClosed = false;
 
   constructor(endpoints: Endpoints, tokens: TokenCache, callTimeoutMs: number) {
     this.endpoints = endpoints;
@@ -118,7 +132,7 @@ export class Dispatcher {
     job.deadline = this.deadlineOf(timeoutMs);
     if (this.isClosed || signal?.aborted) throw this.abortError(signal);
     this.jobs.add(job);
-    this.setTimer(job, timeoutMs);
+    this.setAlarm(job, timeoutMs);
     if (signal) this.listen(signal).add(job);
   }
 
@@ -137,7 +151,11 @@ export class Dispatcher {
 
   remove(job: Job): void {
     this.jobs.delete(job);
-    clearTimeout(job.timer);
+    const { alarm } = job;
+    if (alarm?.jobs.delete(job) && alarm.jobs.size === 0) {
+      clearTimeout(alarm.timer);
+      if (this.alarms.get(alarm.time) === alarm) this.alarms.delete(alarm.time);
+    }
     job.queue?.remove(job);
     const listener = job.signal && this.bySignal.get(job.signal);
     if (!listener?.jobs.delete(job) || listener.jobs.size > 0) return;
@@ -154,7 +172,11 @@ export class Dispatcher {
   close(): void {
     this.isClosed = true;
     clearTimeout(this.redial);
-    for (const job of this.jobs) job.abort(this.abortError(undefined));
+    this.abortAll(this.jobs, this.abortError(undefined));
+  }
+
+  private abortAll(jobs: Iterable<Job>, error: ClientError): void {
+    this.pacer.forEach(jobs, (job) => this.jobs.has(job) && job.abort(error));
   }
 
   private pick(job: Job): Endpoint | undefined {
@@ -162,7 +184,15 @@ export class Dispatcher {
   }
 
   private startFrom(queue: JobQueue): void {
-    for (let job = queue.first; job !== null && !this.isClosed; job = queue.first) {
+    for (let job = queue.first, taken = 0; job !== null && !this.isClosed; job = queue.first) {
+      if (queue.resumption !== undefined) return;
+      if (++taken > MAX_TAKEN_AT_ONCE) {
+        queue.resumption = setTimeout(() => {
+          queue.resumption = undefined;
+          this.startFrom(queue);
+        }, 0);
+        return;
+      }
       const endpoint = this.pick(job);
       if (!endpoint) return;
       this.extend(job);
@@ -172,7 +202,7 @@ export class Dispatcher {
   }
 
   private start(job: Job, endpoint: Endpoint): void {
-    // Its timer, or the listener of its signal, is about to end it.
+    // Its alarm, or the listener of its signal, is about to end it.
     if (job.signal?.aborted || Date.now() >= job.deadline) return;
     const token = job.needsToken ? this.tokens.get() : NO_TOKEN;
     if (token instanceof Promise) {
@@ -189,17 +219,19 @@ export class Dispatcher {
     queue.add(job);
     if (this.login === login) return;
     this.login = login;
-    const release = (each: (waiting: Job) => void): void => {
+    const release = (): Job[] => {
       const jobs: Job[] = [];
       for (let first = queue.first; first !== null; first = queue.first) {
         jobs.push(first);
         queue.remove(first);
       }
-      for (const waiting of jobs) each(waiting);
+      return jobs;
     };
     login.then(
-      () => release((waiting) => this.submit(waiting)),
-      (error: unknown) => release((waiting) => waiting.abort(asClientError(error))),
+      () => {
+        for (const waiting of release()) this.submit(waiting);
+      },
+      (error: unknown) => this.abortAll(release(), asClientError(error)),
     );
   }
 
@@ -222,31 +254,41 @@ export class Dispatcher {
     job.deadline = Math.max(job.deadline, Math.max(this.answeredAt, this.yieldedAt) + this.callTimeoutMs);
   }
 
-  private setTimer(job: Job, delayMs: number): void {
+  private setAlarm(job: Job, delayMs: number): void {
     const limitedMs = Math.min(delayMs, MAX_TIMER_MS);
-    job.timerDeadline = limitedMs === delayMs ? job.deadline : Date.now() + limitedMs;
-    job.timer = setTimeout(this.onTimer, Math.max(0, limitedMs), job);
+    const time = limitedMs === delayMs ? job.deadline : Date.now() + limitedMs;
+    job.alarm = this.alarms.get(time);
+    if (job.alarm === undefined) {
+      job.alarm = { time, jobs: new Set(), timer: setTimeout(this.onAlarm, Math.max(0, limitedMs), time) };
+      this.alarms.set(time, job.alarm);
+    }
+    job.alarm.jobs.add(job);
   }
 
-  private readonly onTimer = (job: Job): void => {
-    this.extend(job);
-    if (job.deadline > job.timerDeadline) this.setTimer(job, job.deadline - Date.now());
-    else if (job.queue === this.awaitingLogin)
-      job.abort(localError('DEADLINE_EXCEEDED', 'the login did not finish in time'));
-    else {
-      const outage = job.isUnderWay ? undefined : this.endpoints.outage();
-      job.abort(outage ?? localError('DEADLINE_EXCEEDED', 'the call did not finish in time'));
-    }
+  private readonly onAlarm = (time: number): void => {
+    const { jobs } = this.alarms.get(time)!;
+    this.alarms.delete(time);
+    let late: ClientError | undefined;
+    let unsent: ClientError | undefined;
+    this.pacer.forEach(jobs, (job) => {
+      jobs.delete(job);
+      this.extend(job);
+      if (job.deadline > time) this.setAlarm(job, job.deadline - Date.now());
+      else if (job.queue === this.awaitingLogin)
+        job.abort(localError('DEADLINE_EXCEEDED', 'the login did not finish in time'));
+      else {
+        late ??= localError('DEADLINE_EXCEEDED', 'the call did not finish in time');
+        if (!job.isUnderWay) unsent ??= this.endpoints.outage() ?? late;
+        job.abort(job.isUnderWay ? late : unsent!);
+      }
+    });
   };
 
   private listen(signal: AbortSignal): Set<Job> {
     const known = this.bySignal.get(signal);
     if (known) return known.jobs;
     const jobs = new Set<Job>();
-    const onAbort = (): void => {
-      const error = this.abortError(signal);
-      for (const job of jobs) job.abort(error);
-    };
+    const onAbort = (): void => this.abortAll(jobs, this.abortError(signal));
     signal.addEventListener('abort', onAbort, { once: true });
     this.bySignal.set(signal, { jobs, onAbort });
     return jobs;

@@ -4,24 +4,30 @@ import { guarded } from '../base/call-hook.ts';
 import { type ClientError, connectionFailed } from '../base/errors.ts';
 import type { Settings } from '../base/options.ts';
 import { parseAddress } from './address.ts';
-import type { Channel, ChannelState, Transport } from './transport.ts';
+import { ClusterChoice, type Identified } from './cluster-choice.ts';
+import { askClusterId } from './identify.ts';
+import type { ChannelState, Transport } from './transport.ts';
 
 /** How long an endpoint that a stream has left is used only if no other is connected. */
 const AVOID_MS = 10_000;
 const OBSERVED_REDIAL_MS = 250;
+/** The pause after an endpoint has not told its cluster. */
+const ASK_AGAIN_MS = 250;
 
-export interface Endpoint {
-  /** As the user wrote it. */
-  readonly name: string;
-  readonly channel: Channel;
+export interface Endpoint extends Identified {
   /** Its unanswered calls, as far as they count against the limit of `Dispatcher`. */
   openCalls: number;
+  /** It is not asked for its cluster before this time of `performance.now()`. */
+  askAfterMs: number;
 }
 
 export interface EndpointState {
   readonly endpoint: string;
   readonly state: ChannelState;
-  /** Why the last attempt to connect failed, or null unless the state is `failed`. */
+  /**
+   * Why the last attempt to connect failed, or why the endpoint is not used. It is null unless the state is
+   * `failed`.
+   */
   readonly failure: string | null;
 }
 
@@ -46,6 +52,7 @@ const BEST_FIRST: readonly ChannelState[] = ['connected', 'connecting', 'idle', 
 
 export class Endpoints {
   private list: readonly Endpoint[] = [];
+  private readonly choice = new ClusterChoice(() => this.list);
   private readonly settings: Settings;
   private readonly transport: Transport;
   private readonly listeners = new Set<() => void>();
@@ -57,7 +64,7 @@ export class Endpoints {
   constructor(settings: Settings, transport: Transport) {
     this.settings = settings;
     this.transport = transport;
-    this.list = settings.endpoints.map((name) => this.open(name));
+    this.list = settings.endpoints.map((name) => this.open(name, true));
   }
 
   get count(): number {
@@ -66,15 +73,20 @@ export class Endpoints {
 
   get state(): ConnectionState {
     if (this.isClosed) return { state: 'closed', endpoints: [] };
-    const endpoints = this.list.map(({ name, channel }): EndpointState => {
-      const { state } = channel;
-      return {
-        endpoint: name,
-        state,
-        failure: state === 'failed' ? explained(channel.failure, name, this.settings) : null,
-      };
-    });
+    const endpoints = this.list.map((endpoint) => ({ endpoint: endpoint.name, ...this.stateOf(endpoint) }));
     return { state: BEST_FIRST.find((best) => endpoints.some(({ state }) => state === best))!, endpoints };
+  }
+
+  /**
+   * Call it with each response.
+   * @returns the error for the call if another cluster has answered, and otherwise null
+   */
+  checkCluster(endpoint: Endpoint, response: unknown, path: string): ClientError | null {
+    const clusterId = (response as { header?: { clusterId: bigint } }).header?.clusterId ?? 0n;
+    const isNews = clusterId !== 0n && clusterId !== endpoint.clusterId;
+    const isAccepted = this.choice.accepts(endpoint, clusterId, path);
+    if (isNews) queueMicrotask(() => this.notify());
+    return isAccepted ? null : this.choice.mismatch(endpoint);
   }
 
   /** @returns what removes the listener */
@@ -115,7 +127,7 @@ export class Endpoints {
     let hasOthers = false;
     for (let i = 0; i < list.length; i++) {
       const endpoint = list[(first + i) % list.length]!;
-      if (!isConnected(endpoint)) continue;
+      if (!this.isUsable(endpoint)) continue;
       hasOthers ||= endpoint.name !== shunned;
       if (endpoint.openCalls >= limit) continue;
       if (endpoint.name !== shunned) return endpoint;
@@ -129,12 +141,14 @@ export class Endpoints {
   /** The next connected endpoint after the one named, if there is another. */
   after(name: string): Endpoint | undefined {
     const at = this.list.findIndex((endpoint) => endpoint.name === name);
-    return [...this.list.slice(at + 1), ...this.list.slice(0, Math.max(0, at))].find(isConnected);
+    return [...this.list.slice(at + 1), ...this.list.slice(0, Math.max(0, at))].find((other) =>
+      this.isUsable(other),
+    );
   }
 
   /** Dials every endpoint that is not connected. */
   private connect(): void {
-    if (!this.isClosed) for (const endpoint of this.list) isConnected(endpoint);
+    if (!this.isClosed) for (const endpoint of this.list) this.isUsable(endpoint);
   }
 
   /** Why no endpoint is connected; undefined if one is. */
@@ -167,12 +181,15 @@ export class Endpoints {
     return true;
   }
 
-  /** Replaces the endpoints that are used beside those of the settings. */
-  setDiscovered(names: readonly string[]): void {
+  /** Replaces the endpoints that are used beside those of the settings, with members of the cluster named. */
+  setDiscovered(names: readonly string[], clusterId: bigint): void {
     if (this.isClosed) return;
+    this.choice.listedId = clusterId;
     const given = this.list.slice(0, this.settings.endpoints.length);
     const former = this.list.slice(given.length);
-    const discovered = names.map((name) => former.find((known) => known.name === name) ?? this.open(name));
+    const discovered = names.map(
+      (name) => former.find((known) => known.name === name) ?? this.open(name, false),
+    );
     this.list = [...given, ...discovered];
     for (const endpoint of former) if (!discovered.includes(endpoint)) endpoint.channel.close();
     this.notify();
@@ -185,18 +202,46 @@ export class Endpoints {
     this.listeners.clear();
   }
 
-  private open(name: string): Endpoint {
-    return { name, channel: this.transport(name, this.settings, () => this.notify()), openCalls: 0 };
+  private open(name: string, isGiven: boolean): Endpoint {
+    const channel = this.transport(name, this.settings, () => {
+      // The next connection may reach another server.
+      if (channel.state !== 'connected') endpoint.isIdentified = false;
+      else this.isUsable(endpoint);
+      this.notify();
+    });
+    const unknown = { clusterId: 0n, formerClusterId: 0n, isIdentified: false };
+    const endpoint: Endpoint = { name, channel, isGiven, ...unknown, openCalls: 0, askAfterMs: 0 };
+    return endpoint;
+  }
+
+  private stateOf(endpoint: Endpoint): Omit<EndpointState, 'endpoint'> {
+    const { name, channel } = endpoint;
+    const { state } = channel;
+    if (state === 'failed') return { state, failure: explained(channel.failure, name, this.settings) };
+    if (state !== 'connected' || this.choice.admits(endpoint)) return { state, failure: null };
+    if (this.choice.isSuspect(endpoint)) return { state: 'connecting', failure: null };
+    return { state: 'failed', failure: this.choice.describe(endpoint) };
+  }
+
+  /** If it is not, this starts to connect to it, or to ask for its cluster. */
+  private isUsable(endpoint: Endpoint): boolean {
+    if (endpoint.channel.state !== 'connected') endpoint.channel.connect();
+    else if (this.choice.admits(endpoint)) return true;
+    else if (this.choice.isSuspect(endpoint) && performance.now() >= endpoint.askAfterMs)
+      void this.identify(endpoint);
+    return false;
+  }
+
+  private async identify(endpoint: Endpoint): Promise<void> {
+    endpoint.askAfterMs = Number.POSITIVE_INFINITY;
+    const clusterId = await Promise.try(askClusterId, endpoint.channel).catch(() => null);
+    endpoint.askAfterMs = clusterId === null ? performance.now() + ASK_AGAIN_MS : 0;
+    if (clusterId === null || endpoint.channel.state !== 'connected') return;
+    this.choice.identify(endpoint, clusterId);
+    this.notify();
   }
 
   private notify(): void {
     for (const listener of this.listeners) listener();
   }
-}
-
-/** Starts connecting if it is not. */
-function isConnected({ channel }: Endpoint): boolean {
-  if (channel.state === 'connected') return true;
-  channel.connect();
-  return false;
 }

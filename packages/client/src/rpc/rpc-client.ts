@@ -218,6 +218,8 @@ export class RpcClient {
       onMessage: (bytes) => {
         try {
           const response = decodeResponse(method.response, bytes);
+          const mismatch = this.endpoints.checkCluster(endpoint, response, method.path);
+          if (mismatch) throw mismatch;
           this.noteRevision(response);
           listener.onMessage(response);
         } catch (error) {

@@ -113,21 +113,34 @@ export class UnaryCall<R> extends Job implements UnaryListener {
   }
 
   onResponse(bytes: Uint8Array): void {
-    const { dispatcher } = this.context;
+    const { dispatcher, endpoints } = this.context;
+    let response: R;
+    try {
+      response = decodeResponse(this.method.response, bytes);
+    } catch (error) {
+      this.endAttempt();
+      this.fail(asClientError(error), true);
+      return;
+    }
+    const mismatch = endpoints.checkCluster(this.endpoint!, response, this.method.path);
+    if (mismatch) {
+      this.onError(mismatch);
+      return;
+    }
     dispatcher.answeredAt = Date.now();
     dispatcher.remove(this);
     this.endAttempt();
-    try {
-      const response = decodeResponse(this.method.response, bytes);
-      this.context.onResponse(response);
-      this.resolve(response);
-    } catch (error) {
-      this.fail(asClientError(error), true);
-    }
+    this.context.onResponse(response);
+    this.resolve(response);
   }
 
   onError(error: ClientError): void {
     const { dispatcher, endpoints, tokens } = this.context;
+    // The connections close before the dispatcher has come to every call of a large burst.
+    if (dispatcher.isClosed) {
+      this.abort(dispatcher.abortError(undefined));
+      return;
+    }
     if (error.status === 'UNAVAILABLE' && error.code !== 'USER_LIMIT_REACHED')
       endpoints.onUnavailable(this.endpoint!.name);
     else if (error.fromServer) dispatcher.answeredAt = Date.now();

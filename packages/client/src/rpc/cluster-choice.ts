@@ -1,0 +1,101 @@
+/**
+ * Keeps a client with one cluster, although its endpoints may lead to several.
+ *
+ * The first answer about keys or leases chooses the cluster. The client follows another only when no member
+ * of its own is left, as after a restore or a live move, and it does not go back to an address that it has
+ * left.
+ */
+import { ClientError } from '../base/errors.ts';
+import type { Channel } from './transport.ts';
+
+/** What is known about the cluster behind an endpoint. A cluster id of 0 stands for none. */
+export interface Identified {
+  readonly name: string;
+  readonly channel: Channel;
+  /** Whether the user named it. Otherwise a member has advertised it, and it may lead anywhere from here. */
+  readonly isGiven: boolean;
+  /** That of its last answer. */
+  clusterId: bigint;
+  /** The one that it had before. */
+  formerClusterId: bigint;
+  /** Whether that answer came on the present connection. */
+  isIdentified: boolean;
+}
+
+/** A copy that waits for the cutover of a live move answers some calls of the other services. */
+const CHOOSING_SERVICES = /^\/(etcdserverpb\.(KV|Watch|Lease)|v3lockpb|v3electionpb|quoratepb\.Recipes)\b/;
+
+export class ClusterChoice {
+  /** The cluster whose members have been discovered. It counts until one is chosen. */
+  listedId = 0n;
+  private chosenId = 0n;
+  private readonly leftIds = new Set<bigint>();
+  private readonly endpoints: () => readonly Identified[];
+
+  constructor(endpoints: () => readonly Identified[]) {
+    this.endpoints = endpoints;
+  }
+
+  /** Whether it has to be asked for its cluster before it gets a call. */
+  isSuspect({ isIdentified, isGiven, clusterId }: Identified): boolean {
+    return !isIdentified && !(isGiven && this.isOwn(clusterId));
+  }
+
+  /** Whether a connected endpoint may get calls. */
+  admits(endpoint: Identified): boolean {
+    if (this.isSuspect(endpoint)) return false;
+    if (this.chosenId === 0n) return endpoint.isGiven || endpoint.clusterId === this.listedId;
+    if (this.isOwn(endpoint.clusterId)) return true;
+    return this.mayFollow(endpoint) && this.ownEndpoints().every(({ channel }) => channel.state === 'failed');
+  }
+
+  identify(endpoint: Identified, clusterId: bigint): void {
+    endpoint.isIdentified = true;
+    if (clusterId === endpoint.clusterId) return;
+    endpoint.formerClusterId = endpoint.clusterId;
+    endpoint.clusterId = clusterId;
+  }
+
+  /**
+   * Notes who has answered the method at `path`.
+   * @returns false if the answer must not be used
+   */
+  accepts(endpoint: Identified, clusterId: bigint, path: string): boolean {
+    if (clusterId === 0n) return true;
+    this.identify(endpoint, clusterId);
+    if (clusterId === this.chosenId) return true;
+    if (this.chosenId !== 0n && !this.mayFollow(endpoint)) return false;
+    if (CHOOSING_SERVICES.test(path)) {
+      this.leftIds.add(this.chosenId);
+      this.chosenId = clusterId;
+    }
+    return true;
+  }
+
+  /** Why an endpoint is not used. */
+  describe({ clusterId }: Identified): string {
+    const own = this.chosenId || this.listedId;
+    return `it belongs to cluster ${clusterId.toString(16)}, and this client uses ${own.toString(16)}`;
+  }
+
+  /** The error for an answer that `accepts` has refused. A read or a stream then tries another endpoint. */
+  mismatch(endpoint: Identified): ClientError {
+    const text = `the call reached ${endpoint.name}, but ${this.describe(endpoint)}`;
+    return new ClientError('CLUSTER_ID_MISMATCH', text, { status: 'UNAVAILABLE', retry: 'if-idempotent' });
+  }
+
+  private isOwn(clusterId: bigint): boolean {
+    return clusterId === this.chosenId || clusterId === 0n || this.chosenId === 0n;
+  }
+
+  private ownEndpoints(): Identified[] {
+    return this.endpoints().filter(({ clusterId }) => clusterId === this.chosenId);
+  }
+
+  /** Whether the cluster behind `endpoint` can be the successor of the chosen one. */
+  private mayFollow({ isGiven, clusterId, formerClusterId }: Identified): boolean {
+    if (this.ownEndpoints().some(({ isIdentified }) => isIdentified)) return false;
+    const hasReplacedOwn = formerClusterId === this.chosenId;
+    return hasReplacedOwn || (isGiven && !this.leftIds.has(clusterId));
+  }
+}
