@@ -230,6 +230,42 @@ describe.each(servers)('against %s', (name, start) => {
       expect((await ctl('edit e/2', typing('text'))).stderr).toContain('binary data');
     });
 
+    /** An editor that saves exactly these bytes. */
+    const saving = (bytes, stdin = '') => {
+      writeFileSync(join(folder, 'saved'), bytes);
+      return { stdin, env: { EDITOR: `cp "${join(folder, 'saved')}"` } };
+    };
+
+    test.each([
+      ['a\nb\n', '\uFEFFa\r\nc\r\n', 'a\nc\n'],
+      ['secret', '\uFEFFother\r\n', 'other'],
+      ['\uFEFFa\r\nb\r\n', 'a\nc\n', '\uFEFFa\r\nc\r\n'],
+      ['a\r\nb\n', 'a\r\nc\n', 'a\r\nc\n'],
+      ['5', 'five', 'five'],
+    ])('keeps the form of %j when %j is saved', async (before, saved, expected) => {
+      await put('e/4', before);
+      await output('edit e/4', saving(saved));
+      expect((await client.kv.get('e/4')).text).toBe(expected);
+    });
+
+    test.each([
+      ['a', Buffer.from('é', 'latin1'), 'as UTF-8'],
+      ['a', Buffer.from('b', 'utf16le'), 'as UTF-8'],
+      ['{"a":1}', '{"a":1,}', 'was valid JSON'],
+      ['a\r\nb\n', 'a\nc\n', 'both LF and CRLF'],
+    ])('does not replace %j with %j, and says why', async (before, saved, cause) => {
+      await put('e/5', before);
+      const { code, stderr } = await ctl('edit e/5', saving(saved));
+      expect([code, (await client.kv.get('e/5')).text]).toEqual([1, before]);
+      expect(stderr).toContain(cause);
+      expect(readFileSync(/kept in (.*)/.exec(stderr)[1])).toEqual(Buffer.from(saved));
+    });
+
+    test('saves broken JSON if the user says so', async () => {
+      await put('e/6', '[]');
+      expect(await ctl('edit e/6', saving('[', 'y\n'))).toMatchObject({ code: 0, stdout: 'OK\n' });
+    });
+
     test('shows both versions on a conflict, and keeps the file', async () => {
       await put('e/3', 'old');
       const other = `"${process.execPath}" --conditions=@quorate/source "${MAIN}" put e/3 theirs`;
@@ -240,6 +276,19 @@ describe.each(servers)('against %s', (name, start) => {
       expect(readFileSync(file, 'utf8')).toBe('mine\n');
       rmSync(join(file, '..'), { recursive: true });
     });
+  });
+
+  test('import --prune deletes what the file lacks, under its prefix only', async () => {
+    for (const key of ['pr/a', 'pr/b', 'pr/c', 'pr/d', 'ps']) await put(key, 'old');
+    const stdin = '{"key":"pr/a","value":"new"}\n';
+    const summary = '0 added, 1 changed, 0 unchanged, 3 deleted\n';
+    expect(await output('import --prune pr/ --dry-run -', { stdin })).toMatch(
+      new RegExp(`deleted pr/d.*${summary}`, 's'),
+    );
+    expect((await ctl('import --prune pr/ -', { stdin: '' })).stderr).toContain('has no key under');
+    expect((await ctl('import --prune -', { stdin })).stderr).toContain('--prune PREFIX FILE');
+    expect(await output('import --prune pr/ --max-txn-ops 2 -', { stdin })).toBe(summary);
+    expect([await client.kv.count(prefix('pr/')), await client.kv.count('ps')]).toEqual([1, 1]);
   });
 
   describe('export and import', () => {
@@ -381,6 +430,27 @@ describe.each(servers)('against %s', (name, start) => {
       { type: 'put', value: 'v' },
     ]);
     expect(await ctl('history never')).toMatchObject({ code: 1, stdout: '' });
+  });
+
+  test('history --prefix lists the changes of all keys in order, also after a compaction', async () => {
+    const { revision } = (await client.kv.put('hp/b', '1')).header;
+    await client.kv.put('hp/a', '2');
+    await client.kv.txn().do(op.delete('hp/a'), op.put('hp/c', '3')).commit();
+    await client.kv.put('hp/b', '4');
+    await client.kv.put('hq', 'outside');
+    const changes = async () => {
+      const { stdout } = await ctl('history --prefix hp/ -w json-text');
+      const records = stdout
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line));
+      if (name === 'quorate') expect(records.at(-1).time).toMatch(/^\d{4}-/);
+      return records.map((each) => `${each.revision - revision} ${each.key} ${each.value ?? each.type}`);
+    };
+    expect(await changes()).toEqual(['0 hp/b 1', '1 hp/a 2', '2 hp/a delete', '2 hp/c 3', '3 hp/b 4']);
+    expect(await output('history --prefix hp/')).toContain(`revision ${revision + 2}: hp/a deleted`);
+    await client.kv.compact(revision + 2, { physical: true });
+    expect(await changes()).toEqual(['0 hp/b 1', '2 hp/c 3', '2 hp/a delete', '3 hp/b 4']);
   });
 });
 

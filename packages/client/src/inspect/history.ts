@@ -6,6 +6,7 @@ import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { WatchCanceledError } from '../base/errors.ts';
 import { CALL_RULES, type CallOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
+import { type KeyRange, type KeySelector, toRange } from '../base/range.ts';
 import { KeyValue } from '../base/response.ts';
 import type { RootKeyspace } from '../keyspace/keyspace.ts';
 import { callOptionsOf, ifSupported, QUORATE } from '../rpc/own-service.ts';
@@ -105,6 +106,45 @@ export async function* versions(
   }
 }
 
+/**
+ * A watch replays them on any server, since only it knows the deleted keys. Quorate then tells their origins.
+ */
+export async function* versionsOfRange(
+  client: RootKeyspace,
+  range: KeyRange,
+  options: VersionsOptions,
+): AsyncGenerator<KeyVersion, void, void> {
+  const { onCompacted = () => {} } = checkOptions(options, VERSIONS_RULES);
+  const call = callOptionsOf(options);
+  let [compactRevision, hasOrigins] = [0, true];
+  const originOf = async ({ key, modRevision }: KeyValue): Promise<Origin | null> => {
+    const request = { key, revision: Math.max(modRevision, compactRevision), limit: 1 };
+    const page = hasOrigins ? await ifSupported(readPage(client, request, call)) : null;
+    hasOrigins &&= page !== null;
+    const version = page?.versions[0];
+    return version?.kv.modRevision === modRevision ? version.origin : null;
+  };
+  const withOrigins = (batch: KeyVersion[]): Promise<KeyVersion[]> => {
+    // All keys of a revision have the same origin.
+    const origins = new Map<number, Promise<Origin | null>>();
+    return Promise.all(
+      batch.map(async ({ type, kv }) => ({
+        type,
+        kv,
+        origin: await origins.getOrInsertComputed(kv.modRevision, () => originOf(kv)),
+      })),
+    );
+  };
+  const batch: KeyVersion[] = [];
+  const noteCompacted = (revision: number): void => {
+    compactRevision = revision;
+    onCompacted(revision);
+  };
+  for await (const version of replay(client, range, call, noteCompacted))
+    if (batch.push(version) === DEFAULT_LIMIT) yield* await withOrigins(batch.splice(0));
+  yield* await withOrigins(batch);
+}
+
 async function readPage(
   client: RootKeyspace,
   request: wire.Init<wire.HistoryRequest>,
@@ -129,36 +169,44 @@ function toOrigin({ timeMs, user, address, expiredLease }: wire.Origin): Origin 
 /** Replays a watch, because reads alone cannot tell what came before a deletion. */
 async function* replay(
   client: RootKeyspace,
-  key: Uint8Array,
+  selector: KeySelector,
   options: CallOptions,
   onCompacted: (revision: number) => void,
 ): AsyncGenerator<KeyVersion, void, void> {
-  const { header, kvs } = await client.kv.range(key, { keysOnly: true, ...options });
-  const lastRevision = kvs[0]?.modRevision ?? header.revision;
+  const { header, kvs } = await client.kv.range(selector, { keysOnly: true, limit: 1, ...options });
+  const isOneKey = toRange(selector).end.length === 0;
+  const lastRevision = (isOneKey ? kvs[0]?.modRevision : undefined) ?? header.revision;
   const abort = options.signal && { signal: options.signal };
   // It needs a stream of its own: etcd reports no progress on one where any watch waits for a later revision.
   const hub = new WatchHub(client.rpc, client.rpc.settings.requireLeader, new Set());
   const asking = setInterval(() => hub.requestProgress(), ASK_EVERY_MS);
   let seenRevision = 0;
+  /** The puts of this revision have been read from the store, and its deletions are yet to be replayed. */
+  let compactRevision = 0;
   try {
     for (let startRevision = 1; seenRevision < lastRevision;) {
       try {
-        for await (const { header, events } of hub.watch(key, { startRevision, ...abort })) {
-          for (const { type, kv } of events)
-            if (kv.modRevision > seenRevision && kv.modRevision <= lastRevision)
-              yield { type, kv, origin: null };
+        for await (const { header, events } of hub.watch(selector, { startRevision, ...abort })) {
+          for (const { type, kv } of events) {
+            const isNew =
+              kv.modRevision > (type === 'put' ? Math.max(seenRevision, compactRevision) : seenRevision);
+            if (isNew && kv.modRevision <= lastRevision) yield { type, kv, origin: null };
+          }
           seenRevision = events.at(-1)?.kv.modRevision ?? header.revision;
           if (seenRevision >= lastRevision) break;
         }
         if (options.signal?.aborted) throw client.rpc.abortError(options.signal);
       } catch (error) {
         if (!(error instanceof WatchCanceledError) || error.compactRevision <= startRevision) throw error;
-        startRevision = error.compactRevision;
-        onCompacted(startRevision);
-        // A compaction keeps the version that was current, although no watch can replay it.
-        const kv = await client.kv.get(key, { revision: startRevision, ...options });
-        if (kv !== null && kv.modRevision > seenRevision) yield { type: 'put', kv, origin: null };
-        seenRevision = kv === null ? startRevision - 1 : startRevision;
+        startRevision = compactRevision = error.compactRevision;
+        onCompacted(compactRevision);
+        // A compaction keeps the versions that were current, although no watch can replay them.
+        const kept = await Array.fromAsync(
+          client.kv.scan(selector, { revision: compactRevision, ...options }),
+        );
+        for (const kv of kept.sort((a, b) => a.modRevision - b.modRevision))
+          if (kv.modRevision > seenRevision) yield { type: 'put', kv, origin: null };
+        seenRevision = isOneKey && kept.length > 0 ? compactRevision : compactRevision - 1;
       }
     }
   } finally {

@@ -13,6 +13,7 @@ import {
   type KeyVersion,
   type VersionsOptions,
   versions,
+  versionsOfRange,
 } from './history.ts';
 import { type SearchOptions, type SearchResult, search } from './search.ts';
 import { type Top, type TopOptions, top } from './top.ts';
@@ -40,9 +41,12 @@ export class Inspect {
     return await history(this.client, copyBytes(key), options);
   }
 
-  /** All versions of a key that the store still has, oldest first. */
-  versions(key: Bytes, options: VersionsOptions = {}): AsyncGenerator<KeyVersion, void, void> {
-    return versions(this.client, copyBytes(key), options);
+  /** All versions that the store still has of a key, or of the keys of a range, oldest first. */
+  versions(selector: KeySelector, options: VersionsOptions = {}): AsyncGenerator<KeyVersion, void, void> {
+    const range = copyRange(selector);
+    return range.end.length === 0
+      ? versions(this.client, range.key, options)
+      : versionsOfRange(this.client, range, options);
   }
 
   /**

@@ -64,7 +64,8 @@ const commands: readonly Command[] = [
     summary: 'Changes a value in your editor',
     description:
       'Opens $VISUAL or $EDITOR. The key keeps its lease. If it changed meanwhile, nothing is saved and both\n' +
-      'versions are shown. A value that did not end with a newline does not gain one.',
+      'versions are shown. The value keeps its byte order mark and line ends, and gains no last newline.\n' +
+      'If valid JSON is saved broken, the command asks first.',
     flags: {},
     load: async () => (await import('../commands/edit.ts')).edit,
   },
@@ -77,19 +78,31 @@ const commands: readonly Command[] = [
   },
   {
     name: 'history',
-    usage: '<key>',
+    usage: '[options] <key>',
     summary: 'Lists the versions of a key since the last compaction, with time and author',
-    flags: {},
+    flags: {
+      prefix: {
+        type: 'bool',
+        default: 'false',
+        help: 'list those of all keys with this prefix, deleted ones included',
+      },
+    },
     load: async () => (await import('../commands/history.ts')).history,
   },
   {
     name: 'import',
     usage: '[options] <file>',
     summary: 'Writes the keys of a file that export made',
-    description: 'The file - is standard input. Keys that the file lacks are left alone.',
+    description:
+      'The file - is standard input. Keys that the file lacks are left alone, except with --prune.',
     flags: {
       'dry-run': { type: 'bool', default: 'false', help: 'show what would change, and write nothing' },
       'max-txn-ops': { type: 'int', default: '128', help: 'the most keys to write in one transaction' },
+      prune: {
+        type: 'string',
+        default: '',
+        help: "delete the keys under this prefix that the file lacks; '' stands for all keys",
+      },
     },
     load: async () => (await import('../commands/import.ts')).importKeys,
   },

@@ -4,15 +4,17 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Client, compare, type KeyValue, op } from '@quorate/client/core';
+import { type Client, compare, type KeyValue, op, toBytes, toText } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode, exitStatusText } from '../exit.ts';
 import { survivingSignals } from '../io/interrupt.ts';
 import { startProgram } from '../io/start-program.ts';
+import { readLine } from '../io/stdin.ts';
 import { displayLine, displayLines } from '../output/display.ts';
 import { painter } from '../output/terminal.ts';
 import { encodeRaw } from '../text/raw-text.ts';
+import { doubtAbout, inFormOf } from './edited-text.ts';
 
 export const edit: Run = async (context, { args }) => {
   if (args.length !== 1) throw badArgs('edit takes one key');
@@ -20,7 +22,7 @@ export const edit: Run = async (context, { args }) => {
   const client = await context.client();
   const original = await client.kv.get(key);
   const before = original?.value ?? new Uint8Array();
-  if (!isUtf8(before) || before.includes(0))
+  if (!isText(before))
     throw new CommandError(ExitCode.ERROR, `${displayLine(key)} holds binary data; use export and import`);
   // Only this user can enter the folder. The key's extension lets the editor highlight the syntax.
   const folder = await mkdtemp(join(tmpdir(), 'quoratectl-'));
@@ -29,10 +31,19 @@ export const edit: Run = async (context, { args }) => {
   try {
     await writeFile(file, before);
     await runEditor(context, file);
-    const after = withoutAddedNewline(before, await readFile(file));
-    if (after.equals(before)) return context.io.stdout('No changes\n');
+    const saved = await readFile(file);
     keepsFile = true;
-    await save(context, client, key, original, after);
+    if (!isText(saved))
+      throw new CommandError(
+        ExitCode.ERROR,
+        'the editor did not save the file as UTF-8 text; nothing was saved',
+      );
+    const after = inFormOf(toText(before), toText(saved));
+    keepsFile = after !== toText(before);
+    if (!keepsFile) return context.io.stdout('No changes\n');
+    const doubt = doubtAbout(toText(before), after);
+    if (doubt !== null) await confirm(context, doubt);
+    await save(context, client, key, original, toBytes(after));
     keepsFile = false;
     context.io.stdout('OK\n');
   } finally {
@@ -58,10 +69,15 @@ async function runEditor(context: Context, file: string): Promise<void> {
     throw new CommandError(ExitCode.ERROR, `${editor}: ${exitStatusText(code, signal)}; nothing was saved`);
 }
 
-/** Most editors end the last line, which would change a value such as a password. */
-function withoutAddedNewline(before: Uint8Array, after: Buffer): Buffer {
-  if (before.at(-1) === 0x0a || after.at(-1) !== 0x0a) return after;
-  return after.subarray(0, after.at(-2) === 0x0d && before.at(-1) !== 0x0d ? -2 : -1);
+function isText(bytes: Uint8Array): boolean {
+  return isUtf8(bytes) && !bytes.includes(0);
+}
+
+/** @throws CommandError unless the user says yes */
+async function confirm({ io }: Context, doubt: string): Promise<void> {
+  io.stderr(`${displayLine(toBytes(doubt))}\nSave it anyway? [y/N] `);
+  if (!/^\s*y(es)?\s*$/i.test(await readLine(io.stdin)))
+    throw new CommandError(ExitCode.ERROR, 'nothing was saved');
 }
 
 async function save(

@@ -1,5 +1,5 @@
-/** history: the versions of a key that the store still has, oldest first. */
-import type { Origin } from '@quorate/client/core';
+/** history: the versions of a key, or of all keys under a prefix, that the store still has, oldest first. */
+import { type Origin, prefix } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { displayLine, displayLines } from '../output/display.ts';
@@ -8,29 +8,32 @@ import { Listing } from '../output/listing.ts';
 import { hex } from '../text/go-values.ts';
 import { encodeRaw } from '../text/raw-text.ts';
 
-export const history: Run = async (context, { args }) => {
-  if (args.length !== 1 || args[0] === '') throw badArgs('history takes one key');
+export const history: Run = async (context, { args, flags }) => {
+  const isPrefix = flags.bool('prefix');
+  if (args.length !== 1 || (args[0] === '' && !isPrefix)) throw badArgs('history takes one key');
   const key = encodeRaw(args[0]!);
   await using listing = new Listing(context);
   const onCompacted = (revision: number): void =>
     context.io.stderr(`The history before revision ${revision} has been compacted.\n`);
   let [isFound, hasOrigin] = [false, false];
-  for await (const { type, kv, origin } of (await context.client()).inspect.versions(key, { onCompacted })) {
+  const versions = (await context.client()).inspect.versions(isPrefix ? prefix(key) : key, { onCompacted });
+  for await (const { type, kv, origin } of versions) {
     isFound = true;
     hasOrigin ||= origin !== null;
     const { modRevision: revision, version, value } = kv;
     const [made, madeFields] = origin === null ? ['', {}] : [describe(origin), fieldsOf(origin)];
+    const [name, keyField] = isPrefix ? [`${displayLine(kv.key)} `, { key: kv.key }] : ['', {}];
     if (type === 'delete') {
       await listing.add(
-        { revision, type, ...madeFields },
-        (paint) => `${paint('red', `revision ${revision}: deleted`)}${made}\n`,
+        { revision, ...keyField, type, ...madeFields },
+        (paint) => `${paint('red', `revision ${revision}: ${name}deleted`)}${made}\n`,
       );
       continue;
     }
     const lease = kv.lease === 0n ? null : hex(kv.lease, 16);
-    const title = `revision ${revision}: version ${version}${lease === null ? '' : `, lease ${lease}`}`;
+    const title = `revision ${revision}: ${name}version ${version}${lease === null ? '' : `, lease ${lease}`}`;
     await listing.add(
-      { revision, type, version, ...(lease !== null && { lease }), ...madeFields, value },
+      { revision, ...keyField, type, version, ...(lease !== null && { lease }), ...madeFields, value },
       (paint) => `${[paint('cyan', title) + made, ...displayLines(value)].join('\n    ')}\n`,
     );
   }

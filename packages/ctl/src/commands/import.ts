@@ -1,4 +1,4 @@
-/** import: writes the keys of a file that `export` made. Keys that the file lacks are left alone. */
+/** import: writes the keys of a file that `export` made. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,15 +11,24 @@ import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { countOf, displayLine } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
 import { Progress } from '../output/terminal.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 import { listChange } from './diff.ts';
 import { readExportFile } from './export-file.ts';
+import { deleteSurplus, listSurplus, Pruner } from './import-prune.ts';
 
 export const importKeys: Run = async (context, { args, flags }) => {
   const [path] = args;
+  if (flags.has('prune') && args.length !== 1) throw badArgs('write: import --prune PREFIX FILE');
   if (path === undefined || args.length !== 1) throw badArgs('import takes one file; - is standard input');
   const maxOps = Number(flags.int('max-txn-ops'));
   if (maxOps < 1) throw badArgs('--max-txn-ops must be at least 1');
-  const options = { name: path === '-' ? 'standard input' : path, maxOps, isDryRun: flags.bool('dry-run') };
+  const pruner = flags.has('prune') ? new Pruner(encodeRaw(flags.string('prune'))) : null;
+  const options = {
+    pruner,
+    name: path === '-' ? 'standard input' : path,
+    maxOps,
+    isDryRun: flags.bool('dry-run'),
+  };
   if (path !== '-' && (await stat(path)).isFile()) return importFile(context, path, options);
   // The file is read twice, which a pipe does not allow.
   await using folder = await mkdtempDisposable(join(tmpdir(), 'quoratectl-'));
@@ -32,16 +41,25 @@ interface ImportOptions {
   readonly name: string;
   readonly maxOps: number;
   readonly isDryRun: boolean;
+  readonly pruner: Pruner | null;
 }
 
 async function importFile(context: Context, path: string, options: ImportOptions): Promise<void> {
-  const { name, maxOps, isDryRun } = options;
+  const { name, maxOps, isDryRun, pruner } = options;
   await using listing = new Listing(context);
   using progress = new Progress(context.io, 'Importing', { besideOutput: isDryRun });
   // All of the file is checked first, so that a bad line leaves the store as it was.
   let total = 0;
-  for await (const _ of readExportFile(path, name)) total++;
-  const importer = new Importer(await context.client());
+  for await (const { key } of readExportFile(path, name)) {
+    total++;
+    pruner?.keep(key);
+  }
+  // An empty file or a mistyped prefix would otherwise delete everything there.
+  if (pruner?.wantsNothing)
+    throw badArgs(`${name} has no key under the prefix of --prune; to delete all of them, use del --prefix`);
+  const client = await context.client();
+  const surplus = await pruner?.surplus(client, { keysOnly: !isDryRun });
+  const importer = new Importer(client);
   const counts = { added: 0, changed: 0, unchanged: 0 };
   let done = 0;
   for await (const batch of importBatches(readExportFile(path, name), maxOps)) {
@@ -62,8 +80,11 @@ async function importFile(context: Context, path: string, options: ImportOptions
     progress.update(countOf(done, 'key'), done, total);
   }
   const { added, changed, unchanged } = counts;
-  const summary = `${added} added, ${changed} changed, ${unchanged} unchanged`;
-  await listing.add(counts, () => (isDryRun ? `Dry run: ${summary}\n` : `${summary}\n`));
+  const pruned = surplus && {
+    deleted: await (isDryRun ? listSurplus(listing, surplus) : deleteSurplus(client, surplus, maxOps)),
+  };
+  const summary = `${added} added, ${changed} changed, ${unchanged} unchanged${pruned ? `, ${pruned.deleted} deleted` : ''}`;
+  await listing.add({ ...counts, ...pruned }, () => (isDryRun ? `Dry run: ${summary}\n` : `${summary}\n`));
 }
 
 function listPlanned(listing: Listing, { stored, wanted: { key, value } }: ImportStep): Promise<void> {
