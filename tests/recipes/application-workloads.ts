@@ -5,6 +5,7 @@ import { Queue } from '@quorate/client/recipes';
 import { expect, onTestFinished } from 'vitest';
 import { checkLock, type Hold } from './checkers.ts';
 import { eventually } from './support.ts';
+import { syncedViewWorkload } from './view-workload.ts';
 import { type Bed, numberWorkload, TTL_SEC, type Workload } from './workload.ts';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
@@ -20,6 +21,7 @@ export async function applicationWorkloads(bed: Bed): Promise<Workload[]> {
   onTestFinished(() => stopping.abort());
   return [
     await bankWorkload(bed, app, stopping.signal),
+    await syncedViewWorkload(bed),
     numberWorkload(bed, 'updates', [increment, increment]),
     holderWorkload(bed, app, stopping.signal),
     ttlWorkload(bed, app),
@@ -38,7 +40,8 @@ async function bankWorkload(
   const bank = app.namespace('bank/');
   const accounts = app.collection<number>('bank/');
   await eventually(() => bank.transact((tx) => ACCOUNTS.map((name) => tx.put(name, '100'))));
-  const view = await eventually(() => accounts.view({ signal }));
+  const view = await eventually(() => accounts.view());
+  signal.addEventListener('abort', () => view.close());
   const violations: string[] = [];
   const seen = { transfers: 0, viewChanges: 0, staleView: 0 };
   const complain = (error: unknown) => signal.aborted || violations.push(`ended: ${error}`);

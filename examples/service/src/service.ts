@@ -13,7 +13,7 @@ export async function createService(client: Client, ship: Ship): Promise<Fastify
   const shop = client.namespace('shop/');
   const stopping = new AbortController();
   const { signal } = stopping;
-  const config = await shop.view(prefix('config/'), { signal });
+  const config = await shop.view(prefix('config/'));
   const orders = shop.collection('orders/', { schema: Order });
   const shipments = Array.from({ length: WAREHOUSES }, (_, at) => new Queue(shop, `shipments-${at}`));
   const limiter = shop.rateLimiter('orders', { limit: 100, perMs: 60_000 });
@@ -31,8 +31,8 @@ export async function createService(client: Client, ship: Ship): Promise<Fastify
         .header('retry-after', Math.ceil(retryAfterMs / 1000))
         .send();
     await shop.transact(async (transaction) => {
-      if (await transaction.get(`orders/${params.id}`)) return;
-      transaction.put(`orders/${params.id}`, JSON.stringify({ item: params.item, shipped: false }));
+      if (await orders.in(transaction).get(params.id)) return;
+      orders.in(transaction).put(params.id, { item: params.item, shipped: false });
       await shipments[crc32(params.item) % WAREHOUSES]!.push(params.id, { transaction });
     });
     return orders.get(params.id);
@@ -55,6 +55,7 @@ export async function createService(client: Client, ship: Ship): Promise<Fastify
   ];
   return app.addHook('onClose', async () => {
     stopping.abort();
+    config.close();
     await Promise.all(jobs);
   });
 }

@@ -73,15 +73,16 @@ export type {
 } from './concurrency/scopes.ts';
 export type { Client, ConnectTarget } from './connect.ts';
 export type {
-  Codec,
   Collection,
-  CollectionOptions,
+  CollectionInTransaction,
   CollectionWatch,
   Item,
-  Schema,
+  ItemList,
+  UpdateOptions,
 } from './data/collection.ts';
 export { type MirrorOptions, type MirrorStep, mirror } from './data/mirror.ts';
-export type { Lifetime, Transaction, TransactOptions } from './data/transact.ts';
+export type { CommitOptions, Lifetime, Transaction, TransactOptions } from './data/transact.ts';
+export type { Codec, CollectionOptions, Schema } from './data/value-format.ts';
 export type { Change, View } from './data/view.ts';
 export type { Child, ChildrenOptions } from './inspect/children.ts';
 export type { History, HistoryOptions, KeyVersion, Origin, VersionsOptions } from './inspect/history.ts';

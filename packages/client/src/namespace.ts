@@ -12,8 +12,10 @@ import {
   whileLeader,
   withLock,
 } from './concurrency/scopes.ts';
-import { Collection, type CollectionOptions } from './data/collection.ts';
+import { Collection } from './data/collection.ts';
+import { sharedKeyValue } from './data/read-only.ts';
 import { type Transaction, type TransactOptions, transact } from './data/transact.ts';
+import type { CollectionOptions } from './data/value-format.ts';
 import { openView, type View } from './data/view.ts';
 import type { Keyspace } from './keyspace/keyspace.ts';
 import { KeyPrefix } from './kv/key-prefix.ts';
@@ -65,9 +67,12 @@ export abstract class Namespace implements Keyspace {
     return new Nested(this, prefix);
   }
 
-  /** Reads the selected keys into memory, and keeps them up to date until the view is closed. */
+  /**
+   * Reads the selected keys into memory, and keeps them up to date until the view is closed. The signal
+   * bounds only the first reading.
+   */
   view(selector: KeySelector, options: AbortOptions = {}): Promise<View> {
-    return openView(this, selector, (kv) => kv, options);
+    return openView(this, selector, sharedKeyValue, options);
   }
 
   /**

@@ -434,11 +434,7 @@ describe.each(kinds)('on %s', (kind) => {
         await expect(users.put('bad', value as never)).rejects.toMatchObject(invalid);
       for (const stored of ['{', Uint8Array.of(34, 255, 34), '{"name":1}']) {
         await app.kv.put('users/bad', stored);
-        for (const read of [
-          () => users.get('bad'),
-          () => users.list(),
-          () => users.update('bad', (user) => user),
-        ])
+        for (const read of [() => users.get('bad'), () => users.update('bad', (user) => user)])
           await expect(read()).rejects.toMatchObject(invalid);
       }
       await app.kv.put('users/good', '\uFEFF{"name":"Eve"}');

@@ -1,42 +1,27 @@
-/**
- * Typed values under a prefix. Anybody may have written a key, so each value is validated when it is read.
- */
-import { type Bytes, equalBytes, toBytes } from '../base/bytes.ts';
-import { checkOptions, is, type Rules } from '../base/check-options.ts';
-import { InvalidValueError, type ValueIssue } from '../base/errors.ts';
+/** Typed values under a prefix. `value-format.ts` turns them into bytes and back. */
+import { equalBytes, toBytes } from '../base/bytes.ts';
+import { guarded } from '../base/call-hook.ts';
+import { checkOptions, is } from '../base/check-options.ts';
+import { InvalidValueError, localError } from '../base/errors.ts';
 import { type AbortOptions, CALL_RULES, type CallOptions, callOptions } from '../base/options.ts';
-import { allKeys } from '../base/range.ts';
-import type { KeyValue } from '../base/response.ts';
+import { allKeys, oneKey } from '../base/range.ts';
+import { type KeyValue, withBytes } from '../base/response.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { KeyPrefix } from '../kv/key-prefix.ts';
 import type { Watch, WatchOptions } from '../watch/watch.ts';
-import { LIFETIME_RULES, type Lifetime, type TransactOptions, transact } from './transact.ts';
-import { type Change, openView, toChange, tryDecode, type View } from './view.ts';
-
-/** A validator that implements Standard Schema, such as one of Zod, Valibot or ArkType. */
-export interface Schema<Value, Input = Value> {
-  readonly '~standard': {
-    readonly validate: (value: unknown) => Validation<Value> | Promise<Validation<Value>>;
-    readonly types?: { readonly input: Input; readonly output: Value } | undefined;
-  };
-}
-
-type Validation<Value> =
-  { readonly value: Value; readonly issues?: undefined } | { readonly issues: readonly ValueIssue[] };
-
-/** How a collection stores its values. */
-export interface Codec {
-  encode(value: unknown): Bytes;
-  decode(bytes: Uint8Array): unknown;
-}
-
-export interface CollectionOptions<Value, Input = Value> {
-  /**
-   * Validates what is written and what is read. Without one, the type of the values is the caller's claim.
-   */
-  readonly schema?: Schema<Value, Input> | undefined;
-  /** Default: JSON. */
-  readonly codec?: Codec | undefined;
-}
+import {
+  COMMIT_RULES,
+  type CommitOptions,
+  LIFETIME_RULES,
+  type Lifetime,
+  Run,
+  TRANSACT_RULES,
+  type Transaction,
+  type TransactOptions,
+  transact,
+} from './transact.ts';
+import { type CollectionOptions, type Draft, FORMAT_RULES, ValueFormat } from './value-format.ts';
+import { type Change, openView, toChange, type View } from './view.ts';
 
 /** One value of a collection. */
 export interface Item<Value> {
@@ -47,38 +32,55 @@ export interface Item<Value> {
   readonly revision: number;
 }
 
-const RULES: Rules<CollectionOptions<unknown>> = {
-  schema: {
-    expected: 'a Standard Schema validator',
-    accepts: (value) =>
-      is.function.accepts((value as Partial<Schema<unknown>> | null)?.['~standard']?.validate),
-  },
-  codec: {
-    expected: 'an object with encode and decode',
-    accepts: (value) =>
-      is.function.accepts((value as Codec | null)?.encode) && is.function.accepts((value as Codec).decode),
-  },
-};
+/** The values of a collection that fit, in key order. */
+export interface ItemList<Value> extends Array<Item<Value>> {
+  /** One error for each key that is left out, because its value does not fit. */
+  readonly invalid: InvalidValueError[];
+}
 
-/** It drops a byte order mark, and refuses what is not UTF-8. */
-const decoder = new TextDecoder('utf-8', { fatal: true });
-const JSON_CODEC: Codec = {
-  encode: (value) => JSON.stringify(value),
-  decode: (bytes) => JSON.parse(decoder.decode(bytes)),
+export interface UpdateOptions<Input> extends TransactOptions {
+  /**
+   * Is called instead of `change` if the stored value does not fit, and returns what replaces it. Without it,
+   * the update fails then, since the value may be that of a newer program.
+   */
+  readonly repair?:
+    | ((error: InvalidValueError, stored: KeyValue) => Input | null | Promise<Input | null>)
+    | undefined;
+}
+
+/** A collection within one run of `transact`. It sees the writes of that run. */
+export interface CollectionInTransaction<Value, Input = Value> {
+  /** The value of a key, or null. @throws InvalidValueError if the stored value does not fit */
+  get(key: string): Promise<Value | null>;
+  /** All values. A key that another writer adds or removes is a conflict too. */
+  list(): Promise<ItemList<Value>>;
+  /**
+   * Sets a key when the transaction commits, which fails with an `InvalidValueError` if the value does not
+   * fit. If this run has read the key, only the differences are stored, and the key keeps its lease, as in
+   * `update`. To replace it whole, `delete` it first.
+   */
+  put(key: string, input: Input, options?: Lifetime): void;
+  /** Deletes a key when the transaction commits. */
+  delete(key: string): void;
+}
+
+const RULES = {
+  put: { ...LIFETIME_RULES, ...COMMIT_RULES, ...CALL_RULES },
+  delete: { ...COMMIT_RULES, ...CALL_RULES },
+  update: { repair: is.function, ...TRANSACT_RULES },
+  watch: { startRevision: is.integer, signal: is.signal },
 };
 
 /** Typed values under a prefix. Their keys are given and returned without it. */
 export class Collection<Value, Input = Value> {
   private readonly keys: Keyspace;
-  private readonly schema: Schema<Value, Input> | undefined;
-  private readonly codec: Codec;
+  private readonly format: ValueFormat<Value, Input>;
+  private readonly inRuns = new WeakMap<Run, InRun<Value, Input>>();
 
   /** @internal */
   constructor(keys: Keyspace, options: CollectionOptions<Value, Input>) {
-    const { schema, codec = JSON_CODEC } = checkOptions(options, RULES);
     this.keys = keys;
-    this.schema = schema;
-    this.codec = codec;
+    this.format = new ValueFormat(checkOptions(options, FORMAT_RULES));
   }
 
   /** The value of a key, or null. @throws InvalidValueError if the stored value does not fit */
@@ -88,57 +90,78 @@ export class Collection<Value, Input = Value> {
   }
 
   /**
+   * Replaces the whole value. To change a part of it, use `update`.
    * @returns the value as `get` will give it
    * @throws InvalidValueError if it does not fit; nothing is written then
    */
-  async put(key: string, input: Input, options: Lifetime & CallOptions = {}): Promise<Value> {
-    checkOptions(options, { ...LIFETIME_RULES, ...CALL_RULES });
-    const { bytes, value } = await this.prepare(key, input);
-    await this.keys.kv.put(key, bytes, options);
+  async put(key: string, input: Input, options: Lifetime & CommitOptions & CallOptions = {}): Promise<Value> {
+    const { onCommit, ...rest } = checkOptions(options, RULES.put);
+    const { bytes, value } = await this.format.prepare(key, input);
+    const { header } = await this.keys.kv.put(key, bytes, rest);
+    guarded(() => onCommit?.(header.revision));
     return value;
   }
 
   /** @returns whether the key existed */
-  async delete(key: string, options: CallOptions = {}): Promise<boolean> {
-    return (await this.keys.kv.delete(toBytes(key), callOptions(options))).deleted > 0;
+  async delete(key: string, options: CommitOptions & CallOptions = {}): Promise<boolean> {
+    const { onCommit, ...call } = checkOptions(options, RULES.delete);
+    const { header, deleted } = await this.keys.kv.delete(toBytes(key), call);
+    guarded(() => onCommit?.(header.revision));
+    return deleted > 0;
+  }
+
+  /** All values as of one revision, in key order. Those that do not fit are in the list's `invalid`. */
+  async list(options: CallOptions = {}): Promise<ItemList<Value>> {
+    return listOf(this.keys.kv.scan(allKeys(), callOptions(options)), (kv) => this.read(kv));
   }
 
   /**
-   * All values as of one revision, in key order.
-   * @throws InvalidValueError for the first that does not fit
-   */
-  async list(options: CallOptions = {}): Promise<Item<Value>[]> {
-    const items: Item<Value>[] = [];
-    for await (const kv of this.keys.kv.scan(allKeys(), callOptions(options)))
-      items.push({ key: kv.name, value: await this.read(kv), revision: kv.modRevision });
-    return items;
-  }
-
-  /**
-   * Replaces a value with what `change` makes of it, and calls `change` again if another writer was faster.
-   * Null stands for a key that does not exist, in both directions. The key keeps its lease or TTL.
+   * Stores what `change` makes of a value, and calls `change` again if another writer was faster. Null stands
+   * for a key that does not exist, in both directions. The key keeps its lease or TTL, and the parts that
+   * `change` leaves alone stay as they are stored, also those that the schema does not know.
    * @returns the new value
+   * @throws InvalidValueError if the old or the new value does not fit, or if the schema would transform a
+   *   changed part twice
    */
-  update(
+  async update(
     key: string,
     change: (current: Value | null) => Input | null | Promise<Input | null>,
-    options: TransactOptions = {},
+    options: UpdateOptions<Input> = {},
   ): Promise<Value | null> {
-    return transact(
-      this.keys,
-      async (tx) => {
-        const kv = await tx.get(key);
-        const input = await change(kv && (await this.read(kv)));
-        if (input === null) {
-          tx.delete(key);
-          return null;
-        }
-        const { bytes, value } = await this.prepare(key, input);
-        tx.put(key, bytes, { ignoreLease: kv !== null });
-        return value;
-      },
-      options,
-    );
+    const { repair, ...rest } = checkOptions(options, RULES.update);
+    const work = async (tx: Transaction): Promise<Value | null> => {
+      const kv = await tx.get(key);
+      const draft = kv && (await orInvalid(this.format.draft(key, kv.value)));
+      const isInvalid = draft instanceof InvalidValueError;
+      if (isInvalid && repair === undefined) throw draft;
+      const input = await (isInvalid ? repair!(draft, kv!) : change(draft ? draft.value : null));
+      if (input === null) {
+        tx.delete(key);
+        return null;
+      }
+      const { bytes, value } = await (draft && !isInvalid
+        ? draft.prepare(input)
+        : this.format.prepare(key, input));
+      tx.put(key, bytes, { ignoreLease: kv !== null });
+      return value;
+    };
+    return transact(this.keys, work, rest);
+  }
+
+  /**
+   * This collection within a transaction.
+   * @param tx the argument of `transact`, of this collection's client or of a namespace that contains it
+   */
+  in(tx: Transaction): CollectionInTransaction<Value, Input> {
+    if (!(tx instanceof Run)) throw localError('INVALID_ARGUMENT', 'in takes the argument of transact');
+    const { rpc, keyPrefix } = this.keys;
+    const { length } = tx.client.keyPrefix;
+    if (tx.client.rpc !== rpc || !equalBytes(keyPrefix.subarray(0, length), tx.client.keyPrefix))
+      throw localError(
+        'INVALID_ARGUMENT',
+        'the collection is outside the client or namespace of this transaction',
+      );
+    return this.inRuns.getOrInsertComputed(tx, () => new InRun(tx, keyPrefix.subarray(length), this.format));
   }
 
   /**
@@ -146,73 +169,116 @@ export class Collection<Value, Input = Value> {
    * fit comes as a change of the type `invalid`, and the watch goes on.
    */
   watch(options: Pick<WatchOptions, 'startRevision' | 'signal'> = {}): CollectionWatch<Value> {
-    const watch = this.keys.watch(
-      allKeys(),
-      checkOptions(options, { startRevision: is.integer, signal: is.signal }),
-    );
-    const read = (kv: KeyValue): Promise<Value> => this.read(kv);
+    const watch = this.keys.watch(allKeys(), checkOptions(options, RULES.watch));
+    const read = (kv: KeyValue) => orInvalid(this.read(kv).then((value) => ({ value })));
     return {
       created: watch.created,
       cancel: () => watch.cancel(),
       async *[Symbol.asyncIterator]() {
-        for await (const { type, kv } of watch.events()) {
-          const now = type === 'put' ? await tryDecode(kv, read) : undefined;
-          yield { ...toChange(kv.name, now), revision: kv.modRevision };
-        }
+        for await (const { type, kv } of watch.events())
+          yield {
+            ...toChange(kv.name, type === 'put' ? await read(kv) : undefined),
+            revision: kv.modRevision,
+          };
       },
       [Symbol.asyncDispose]: () => watch[Symbol.asyncDispose](),
     };
   }
 
-  /** Reads all values into memory, and keeps them up to date until the view is closed. */
+  /**
+   * Reads all values into memory, and keeps them up to date until the view is closed. The signal bounds only
+   * the first reading.
+   */
   view(options: AbortOptions = {}): Promise<View<Value>> {
     return openView(this.keys, allKeys(), (kv) => this.read(kv), options);
   }
 
   private read({ name, value }: KeyValue): Promise<Value> {
-    return this.parse(name, value);
+    return this.format.parse(name, value);
+  }
+}
+
+class InRun<Value, Input> implements CollectionInTransaction<Value, Input> {
+  private readonly run: Run;
+  /** What the collection's prefix adds to that of the transaction. */
+  private readonly prefix: KeyPrefix;
+  private readonly format: ValueFormat<Value, Input>;
+  /** The latest reading of each key. */
+  private readonly drafts = new Map<string, Draft<Value, Input>>();
+
+  constructor(run: Run, prefix: Uint8Array, format: ValueFormat<Value, Input>) {
+    this.run = run;
+    this.prefix = new KeyPrefix(prefix);
+    this.format = format;
   }
 
-  private async parse(key: string, bytes: Uint8Array): Promise<Value> {
-    const { schema, codec } = this;
-    let result: Validation<Value>;
-    try {
-      const decoded = codec.decode(bytes);
-      result =
-        schema === undefined ? { value: decoded as Value } : await schema['~standard'].validate(decoded);
-    } catch (cause) {
-      throw new InvalidValueError(key, [{ message: String(cause) }], cause);
-    }
-    if (result.issues) throw new InvalidValueError(key, result.issues);
-    return result.value;
+  async get(key: string): Promise<Value | null> {
+    const kv = await this.run.get(this.wholeKey(key));
+    return kv && this.read(key, kv.value);
   }
 
-  private encode(key: string, value: unknown): Uint8Array {
-    try {
-      return toBytes(this.codec.encode(value));
-    } catch (cause) {
-      throw new InvalidValueError(key, [{ message: `it cannot be encoded: ${cause}` }], cause);
-    }
+  async list(): Promise<ItemList<Value>> {
+    const kvs = await this.run.range(this.prefix.range(allKeys()));
+    const stripped = kvs.map((kv) => withBytes(kv, this.prefix.strip(kv.key), kv.value));
+    return listOf(stripped, ({ name, value }) => this.read(name, value));
   }
 
-  /**
-   * Validates what a reader would get, since encoding can change a value: JSON turns a date into a string.
-   */
-  private async prepare(key: string, input: Input): Promise<{ bytes: Uint8Array; value: Value }> {
-    const given = this.encode(key, input);
-    const value = await this.parse(key, given);
-    if (this.schema === undefined) return { bytes: given, value };
-    // The schema's output has its defaults and lacks the fields that it strips, so that is what is stored,
-    // unless a transformation would change or refuse it when it is read.
+  put(key: string, input: Input, options: Lifetime = {}): void {
+    const [wholeKey, draft] = [this.wholeKey(key), this.drafts.get(key)];
+    const { lease, ttlSec, ignoreLease } = checkOptions(options, LIFETIME_RULES);
+    const keepsLease = draft !== undefined && (lease ?? ttlSec ?? ignoreLease) === undefined;
+    const prepared = draft?.prepare(input) ?? this.format.prepare(key, input);
+    this.run.putLater(
+      wholeKey,
+      prepared.then(({ bytes }) => bytes),
+      keepsLease ? { ignoreLease: true } : options,
+    );
+  }
+
+  delete(key: string): void {
+    this.drafts.delete(key);
+    this.run.delete(this.wholeKey(key));
+  }
+
+  private async read(key: string, bytes: Uint8Array): Promise<Value> {
+    const draft = await this.format.draft(key, bytes);
+    this.drafts.set(key, draft);
+    return draft.value;
+  }
+
+  private wholeKey(key: string): Uint8Array {
+    return this.prefix.range(oneKey(key)).key;
+  }
+}
+
+async function listOf<Value>(
+  kvs: Iterable<KeyValue> | AsyncIterable<KeyValue>,
+  read: (kv: KeyValue) => Promise<Value>,
+): Promise<ItemList<Value>> {
+  const items: Item<Value>[] = [];
+  const invalid: InvalidValueError[] = [];
+  for await (const kv of kvs) {
     try {
-      const bytes = this.encode(key, value);
-      const isStable =
-        equalBytes(bytes, given) || equalBytes(bytes, this.encode(key, await this.parse(key, bytes)));
-      return { bytes: isStable ? bytes : given, value };
-    } catch {
-      return { bytes: given, value };
+      items.push({ key: kv.name, value: await read(kv), revision: kv.modRevision });
+    } catch (error) {
+      invalid.push(asInvalid(error));
     }
   }
+  // It shows in a log only if there is something to show, so a list without errors equals a plain array.
+  return Object.defineProperty(items, 'invalid', {
+    value: invalid,
+    enumerable: invalid.length > 0,
+  }) as ItemList<Value>;
+}
+
+function orInvalid<T>(reading: Promise<T>): Promise<T | InvalidValueError> {
+  return reading.catch(asInvalid);
+}
+
+/** @throws any other error */
+function asInvalid(error: unknown): InvalidValueError {
+  if (error instanceof InvalidValueError) return error;
+  throw error;
 }
 
 /** The changes of a collection, each with its revision. */

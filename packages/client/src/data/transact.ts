@@ -3,6 +3,7 @@
  * are then sent in one `Txn`, on condition that everything read is unchanged.
  */
 import { type Bytes, copyBytes, idOf } from '../base/bytes.ts';
+import { guarded } from '../base/call-hook.ts';
 import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { localError } from '../base/errors.ts';
 import type { AbortOptions } from '../base/options.ts';
@@ -14,8 +15,17 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { checkLifetime, type TtlOptions } from '../kv/kv.ts';
 import type { PutOptions } from '../kv/request.ts';
 import { type Comparison, compare, type Op, op } from '../kv/txn.ts';
+import { type Footprint, Turn } from './turns.ts';
 
-export interface TransactOptions extends AbortOptions {
+export interface CommitOptions {
+  /**
+   * Is told the store's revision after the write, before the call resolves. If nothing was written, it is the
+   * revision that was read.
+   */
+  readonly onCommit?: ((revision: number) => void) | undefined;
+}
+
+export interface TransactOptions extends AbortOptions, CommitOptions {
   /**
    * The guard of a lock or leadership. If it is false, nothing is written and the call fails with LOCK_LOST.
    */
@@ -37,7 +47,14 @@ export interface Transaction {
   delete(key: Bytes): void;
 }
 
-const RULES: Rules<TransactOptions> = { guard: is.object, signal: is.signal };
+/** @internal */
+export const COMMIT_RULES: Rules<CommitOptions> = { onCommit: is.function };
+/** @internal */
+export const TRANSACT_RULES: Rules<TransactOptions> = {
+  guard: is.object,
+  signal: is.signal,
+  ...COMMIT_RULES,
+};
 /** @internal */
 export const LIFETIME_RULES: Rules<Lifetime> = { lease: is.id, ignoreLease: is.boolean, ttlSec: is.positive };
 
@@ -47,8 +64,9 @@ export async function transact<T>(
   work: (tx: Transaction) => T | Promise<T>,
   options: TransactOptions,
 ): Promise<T> {
-  const { guard, signal } = checkOptions(options, RULES);
-  const { result } = await untilWon(signal, async () => {
+  const { guard, signal, onCommit } = checkOptions(options, TRANSACT_RULES);
+  const turn = new Turn(client);
+  const attempt = async (): Promise<{ result: T; revision: number } | null> => {
     throwIfAborted(signal);
     const run = new Run(client, signal);
     const [outcome] = await Promise.allSettled([Promise.try(work, run)]);
@@ -56,23 +74,34 @@ export async function transact<T>(
     // Also if `work` has caught the error of that read.
     if (run.hasLostSnapshot) return null;
     if (outcome.status === 'rejected') throw outcome.reason;
-    return (await run.commit(guard)) ? { result: outcome.value } : null;
-  });
-  return result;
+    const revision = turn.mustYield(run) ? null : await run.commit(guard, onCommit !== undefined);
+    if (revision !== null) return { result: outcome.value, revision };
+    turn.claim(run);
+    return null;
+  };
+  try {
+    const { result, revision } = await untilWon(signal, attempt, (timed) => turn.take(timed, signal));
+    guarded(() => onCommit?.(revision));
+    return result;
+  } finally {
+    turn.release();
+  }
 }
 
 interface Write {
   readonly key: Uint8Array;
-  /** Null for a deletion. */
-  readonly value: Uint8Array | null;
+  /** Null for a deletion, and a promise while a collection validates it. */
+  readonly value: Uint8Array | Promise<Uint8Array> | null;
   readonly lifetime: Lifetime;
 }
 
-class Run implements Transaction {
+/** @internal One run of a transaction's function. */
+export class Run implements Transaction, Footprint {
   isOver = false;
   /** A compaction or a restore has taken away the revision that it reads. */
   hasLostSnapshot = false;
-  private readonly client: Keyspace;
+  readonly client: Keyspace;
+  readonly readKeys: Uint8Array[] = [];
   private readonly signal: AbortSignal | undefined;
   /** Settles with the first read, which decides the revision of all others. */
   private firstRead: Promise<RangeResult> | undefined;
@@ -80,10 +109,16 @@ class Run implements Transaction {
   private readonly conditions = new Map<string, Comparison>();
   private readonly writes = new Map<string, Write>();
   private readonly added: Op[] = [];
+  /** Those of `putLater`. A value that does not fit fails the run, even if another has replaced it. */
+  private readonly validations: Promise<unknown>[] = [];
 
   constructor(client: Keyspace, signal: AbortSignal | undefined) {
     this.client = client;
     this.signal = signal;
+  }
+
+  get writtenKeys(): Uint8Array[] {
+    return Array.from(this.writes.values(), ({ key }) => key);
   }
 
   async get(key: Bytes): Promise<KeyValue | null> {
@@ -107,19 +142,20 @@ class Run implements Transaction {
     );
     for (const { key, modRevision } of kvs) this.expect(key, modRevision);
     const records = new Map<string, KeyValue | null>(kvs.map((kv) => [idOf(kv.key), kv]));
-    for (const [id, write] of written) records.set(id, recordOf(write));
+    for (const [id, write] of written) records.set(id, await recordOf(write));
     return [...records.keys()].sort().flatMap((id) => records.get(id) ?? []);
   }
 
   put(key: Bytes, value: Bytes, options: Lifetime = {}): void {
-    checkLifetime(checkOptions(options, LIFETIME_RULES));
-    // The lease to keep is that of this run's last write, if there is one.
-    const earlier = options.ignoreLease ? this.writes.get(idOf(key)) : undefined;
-    this.write({
-      key: copyBytes(key),
-      value: copyBytes(value),
-      lifetime: earlier?.lifetime ?? { ...options },
-    });
+    this.writeValue(key, copyBytes(value), options);
+  }
+
+  /** Like `put`, for a value that is still being validated. */
+  putLater(key: Bytes, value: Promise<Uint8Array>, options: Lifetime): void {
+    // The commit reports its failure.
+    value.catch(() => {});
+    this.writeValue(key, value, options);
+    this.validations.push(value);
   }
 
   delete(key: Bytes): void {
@@ -132,10 +168,14 @@ class Run implements Transaction {
     this.added.push(added);
   }
 
-  /** @returns false after a conflict */
-  async commit(guard: Comparison | undefined): Promise<boolean> {
+  /** @returns the revision, or null after a conflict. It may be 0 unless `needsRevision` is set. */
+  async commit(guard: Comparison | undefined, needsRevision: boolean): Promise<number | null> {
+    await Promise.all(this.validations);
     // Reads at one revision are serializable as they are.
-    if (this.writes.size + this.added.length === 0 && guard === undefined) return true;
+    if (this.writes.size + this.added.length === 0 && guard === undefined) {
+      const read = await this.firstRead?.catch(() => {});
+      if (read || !needsRevision) return read?.header.revision ?? 0;
+    }
     const { kv, lease } = this.client;
     const leaseByTtl = new Map<number, bigint>();
     const ops = [...this.added];
@@ -144,25 +184,33 @@ class Run implements Transaction {
       if (ttlSec !== undefined && !leaseByTtl.has(ttlSec))
         leaseByTtl.set(ttlSec, await kv.grantForKeys(key, ttlSec));
       if (ttlSec !== undefined) options.lease = leaseByTtl.get(ttlSec)!;
-      ops.push(value === null ? op.delete(key) : op.put(key, value, options));
+      ops.push(value === null ? op.delete(key) : op.put(key, await value, options));
     }
     throwIfAborted(this.signal);
     const guards = guard === undefined ? [] : [guard];
-    const { succeeded } = await kv
+    const { succeeded, header } = await kv
       .txn()
       .if(...this.conditions.values(), ...guards)
       .do(...ops)
       .commit();
-    if (succeeded) return true;
+    if (succeeded) return header.revision;
     // If a revocation fails, the lease expires by itself.
     for (const id of leaseByTtl.values()) lease.revoke(id).catch(() => {});
     if (guard !== undefined && !(await kv.txn().if(guard).commit()).succeeded)
       throw localError('LOCK_LOST', 'the guard of the transaction is false');
-    return false;
+    return null;
   }
 
   private expect(key: Uint8Array, modRevision: number): void {
+    this.readKeys.push(key);
     this.conditions.set(idOf(key), compare.modRevision(key, '=', modRevision));
+  }
+
+  private writeValue(key: Bytes, value: Write['value'], options: Lifetime): void {
+    checkLifetime(checkOptions(options, LIFETIME_RULES));
+    // The lease to keep is that of this run's last write, if there is one.
+    const earlier = options.ignoreLease ? this.writes.get(idOf(key)) : undefined;
+    this.write({ key: copyBytes(key), value, lifetime: earlier?.lifetime ?? { ...options } });
   }
 
   private write(write: Write): void {
@@ -192,7 +240,7 @@ class Run implements Transaction {
   }
 }
 
-function recordOf({ key, value, lifetime }: Write): KeyValue | null {
-  const lease = lifetime.lease ?? 0n;
+async function recordOf({ key, value: pending, lifetime }: Write): Promise<KeyValue | null> {
+  const [value, lease] = [await pending, lifetime.lease ?? 0n];
   return value && new KeyValue({ key, value, lease, createRevision: 0n, modRevision: 0n, version: 0n });
 }

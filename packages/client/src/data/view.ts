@@ -1,19 +1,21 @@
-/**
- * A copy of a range in memory. It is listed at one revision and then follows a watch, so it always shows a
- * state that the store has had, with each transaction whole.
- *
- * It lists again when its history is gone, and after an outage: a restore of etcd need not show in revisions.
- */
-import { type Bytes, copyBytes, equalBytes, idOf } from '../base/bytes.ts';
+/** Keys in memory that follow the store. `replica.ts` keeps them up to date. */
+import type { Bytes } from '../base/bytes.ts';
 import { checkOptions } from '../base/check-options.ts';
-import { asClientError, type ClientError, InvalidValueError } from '../base/errors.ts';
-import { ABORT_RULES, type AbortOptions, type CallOptions } from '../base/options.ts';
+import {
+  asClientError,
+  type ClientError,
+  forCaller,
+  type InvalidValueError,
+  localError,
+} from '../base/errors.ts';
+import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { copyRange, type KeyRange, type KeySelector } from '../base/range.ts';
-import { type KeyValue, withBytes } from '../base/response.ts';
-import { isHistoryLost, isOutage, sleep } from '../base/waiting.ts';
-import { readWithLeader, watchAfter } from '../keyspace/following.ts';
+import type { KeyValue } from '../base/response.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { RpcClient } from '../rpc/rpc-client.ts';
+import { Replica } from './replica.ts';
+import { type Backlog, type Decode, type Entry, isSame, readValue, ViewContent } from './view-content.ts';
 
 /**
  * A key's new state. Only a collection reports `invalid`, for a stored value that does not fit its schema.
@@ -30,18 +32,26 @@ export type Change<Value> =
           readonly error: InvalidValueError;
         });
 
-/** Keys in memory that follow the store. Iterating gives the keys and their values, in key order. */
+/**
+ * Keys in memory that follow the store. Their values are frozen, since all readers share them. Iterating
+ * gives the keys and their values in key order, as they were when the loop began, and leaves out those in
+ * `invalid`.
+ *
+ * Once the view has ended, a read throws its `error`, or CLOSED after `close`.
+ */
 export interface View<Value = KeyValue>
   extends Iterable<[key: string, value: Value]>,
     Disposable,
     AsyncDisposable {
-  /** The number of keys. */
+  /** The number of keys, including those in `invalid`. */
   readonly size: number;
+  /** In a collection, one error for each key whose value does not fit, in key order. */
+  readonly invalid: InvalidValueError[];
   /** The store held exactly this content at this revision. */
   readonly revision: number;
   /**
-   * True while the content may be old: without a connection, when the cluster has not confirmed it for five
-   * seconds, and after the view has ended. The last content stays readable.
+   * True while the content may be old: without a connection, and when the cluster has not confirmed it for
+   * five seconds. The last content stays readable meanwhile. It is also true after the view has ended.
    */
   readonly stale: boolean;
   /** Why the view has ended, such as a revoked permission. It is null while it runs, and after `close`. */
@@ -54,41 +64,18 @@ export interface View<Value = KeyValue>
   /** Whether the key exists. */
   has(key: Bytes): boolean;
   /**
+   * Resolves once the view has every write that was acknowledged before this call, to any client. So the next
+   * reads are linearizable. Concurrent callers share their requests. It fails like a read if that takes
+   * longer than `callTimeoutMs`, and the view goes on.
+   */
+  sync(options?: AbortOptions): Promise<void>;
+  /**
    * The differences from now on. Each has been applied when it is yielded, and a slow reader gets only the
    * latest state of a key. It ends with the view, and throws its `error`.
    */
   changes(): AsyncIterableIterator<Change<Value> & { readonly previous: Value | null }>;
   /** Stops following the store. */
   close(): void;
-}
-
-/** @internal May throw an `InvalidValueError`. */
-export type Decode<Value> = (kv: KeyValue) => Value | Promise<Value>;
-
-/** @internal A record, and either its value or why it has none. */
-export interface Decoded<Value> {
-  readonly kv: KeyValue;
-  readonly value: Value | null;
-  readonly error?: InvalidValueError;
-}
-
-const CONFIRM_INTERVAL_MS = 2_000;
-const STALE_AFTER_MS = 5_000;
-
-/** @internal */
-export async function tryDecode<Value>(kv: KeyValue, decode: Decode<Value>): Promise<Decoded<Value>> {
-  try {
-    return { kv, value: await decode(kv) };
-  } catch (error) {
-    if (!(error instanceof InvalidValueError)) throw error;
-    return { kv, value: null, error };
-  }
-}
-
-/** @internal @param now undefined if the key was deleted */
-export function toChange<Value>(key: string, now: Decoded<Value> | undefined): Change<Value> {
-  if (now?.error) return { type: 'invalid', key, value: null, error: now.error } as Change<Value>;
-  return now ? { type: 'put', key, value: now.value as Value } : { type: 'delete', key, value: null };
 }
 
 /** @internal The first listing fails like any call, so that a wrong address or permission is noticed. */
@@ -104,66 +91,77 @@ export async function openView<Value>(
   return view;
 }
 
-/** A reader of `changes`. */
-interface Reader<Value> {
-  /** For each key that has changed, the state that the reader last knew. */
-  readonly known: Map<string, Decoded<Value> | undefined>;
-  readonly waiting: (() => void)[];
-}
-
 class LiveView<Value> implements View<Value> {
   static {
     printable(LiveView.prototype, ['revision', 'stale', 'entries']);
   }
 
-  revision = 0;
   error: ClientError | null = null;
-  private readonly client: Keyspace;
-  private readonly range: KeyRange;
-  private readonly decode: Decode<Value>;
-  /** By the `idOf` their keys. */
-  private readonly records = new Map<string, Decoded<Value>>();
-  private readonly readers = new Set<Reader<Value>>();
+  private readonly rpc: RpcClient;
+  private readonly content: ViewContent<Value>;
+  private readonly replica: Replica<Entry<Value>>;
   private readonly closing = new AbortController();
-  /** When the content was last known to be current. Null while no watch follows the store. */
-  private confirmedMs: number | null = null;
+  /** What a read throws once the view has ended. */
+  private refusal: ClientError | null = null;
+  /** Settles with the last round of `sync` that has been asked for. */
+  private lastRound: Promise<unknown> = Promise.resolve();
+  /** The round that has not begun. A caller cannot join one that has: its read may miss an earlier write. */
+  private nextRound: Promise<void> | null = null;
 
   constructor(client: Keyspace, range: KeyRange, decode: Decode<Value>) {
-    this.client = client;
-    this.range = range;
-    this.decode = decode;
+    this.rpc = client.rpc;
+    this.content = new ViewContent(decode);
+    this.replica = new Replica(client, range, this.content, this.closing.signal);
   }
 
   get size(): number {
-    return this.records.size;
+    return this.readable().entries.size;
+  }
+
+  get invalid(): InvalidValueError[] {
+    return [...this.readable().invalid.values(({ error }) => error!)];
+  }
+
+  get revision(): number {
+    return this.replica.revision;
   }
 
   get stale(): boolean {
-    if (this.confirmedMs === null || this.closing.signal.aborted) return true;
-    return performance.now() - this.confirmedMs > STALE_AFTER_MS;
+    return this.refusal !== null || this.replica.isStale;
   }
 
-  /** For printing, which an invalid value must not fail. */
+  /** For printing, which neither an invalid value nor the end of the view must fail. */
   get entries(): Record<string, unknown> {
-    return Object.fromEntries(
-      this.records.values().map(({ kv, value, error }) => [kv.name, error?.message ?? value]),
-    );
+    const entries = this.refusal ? [] : [...this.content.entries.values()];
+    return Object.fromEntries(entries.map((entry) => [entry.name, entry.error?.message ?? readValue(entry)]));
   }
 
   get(key: Bytes): Value | null {
-    const record = this.records.get(idOf(key));
-    if (record?.error) throw record.error;
-    return record?.value ?? null;
+    const entry = this.readable().find(key);
+    if (entry === undefined) return null;
+    if (entry.error) throw entry.error;
+    return readValue(entry);
   }
 
   has(key: Bytes): boolean {
-    return this.records.has(idOf(key));
+    return this.readable().find(key) !== undefined;
   }
 
-  *[Symbol.iterator](): Iterator<[string, Value]> {
-    for (const [, { kv, value, error }] of [...this.records].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      if (error) throw error;
-      yield [kv.name, value as Value];
+  [Symbol.iterator](): Iterator<[string, Value]> {
+    return this.readable().valid.values(toPair);
+  }
+
+  async sync(options: AbortOptions = {}): Promise<void> {
+    const { signal } = checkOptions(options, ABORT_RULES);
+    this.readable();
+    if (this.nextRound === null) {
+      this.nextRound = this.lastRound.then(() => this.runRound());
+      this.lastRound = this.nextRound.catch(() => {});
+    }
+    try {
+      await this.rpc.waitFor(this.nextRound, 'the sync of the view', signal);
+    } catch (error) {
+      throw forCaller(this.refusal ?? asClientError(error));
     }
   }
 
@@ -171,30 +169,36 @@ class LiveView<Value> implements View<Value> {
    * Not a generator, which would subscribe only at its first `next`, and could not be left while it waits.
    */
   changes(): ReturnType<View<Value>['changes']> {
-    const reader: Reader<Value> = { known: new Map(), waiting: [] };
-    this.readers.add(reader);
+    const { backlogs, entries } = this.content;
+    const backlog: Backlog<Value> = new Map();
+    const waiting: (() => void)[] = [];
+    const wake = (): void => {
+      for (const resolve of waiting.splice(0)) resolve();
+    };
+    backlogs.set(backlog, wake);
     // The keys to report next, in reverse. Finding a map's first key costs more with each one deleted.
     let ids: string[] = [];
     const iterator: ReturnType<View<Value>['changes']> = {
       [Symbol.asyncIterator]: () => iterator,
       next: async () => {
-        while (this.readers.has(reader)) {
-          while (reader.known.size > 0) {
-            if (ids.length === 0) ids = [...reader.known.keys()].reverse();
+        while (backlogs.has(backlog)) {
+          while (backlog.size > 0) {
+            if (ids.length === 0) ids = [...backlog.keys()].reverse();
             const id = ids.pop()!;
-            const [before, now] = [reader.known.get(id), this.records.get(id)];
-            if (!reader.known.delete(id) || isSame(before, now)) continue;
-            return { value: { ...toChange((now ?? before)!.kv.name, now), previous: before?.value ?? null } };
+            const [before, now] = [backlog.get(id), entries.get(id)];
+            if (!backlog.delete(id) || isSame(before, now)) continue;
+            const change = toChange((now ?? before)!.name, now && (now.error ?? { value: readValue(now) }));
+            return { value: { ...change, previous: before ? readValue(before) : null } };
           }
           if (this.error) throw this.error;
-          if (this.closing.signal.aborted) break;
-          await new Promise<void>((resolve) => reader.waiting.push(resolve));
+          if (this.refusal) break;
+          await new Promise<void>((resolve) => waiting.push(resolve));
         }
         return { done: true, value: undefined };
       },
       return: async () => {
-        this.readers.delete(reader);
-        wake(reader);
+        backlogs.delete(backlog);
+        wake();
         return { done: true, value: undefined };
       },
     };
@@ -202,8 +206,9 @@ class LiveView<Value> implements View<Value> {
   }
 
   close(): void {
+    this.refusal ??= this.error ?? localError('CLOSED', 'the view is closed');
     this.closing.abort();
-    for (const reader of this.readers) wake(reader);
+    for (const wake of this.content.backlogs.values()) wake();
   }
 
   [Symbol.dispose](): void {
@@ -214,122 +219,36 @@ class LiveView<Value> implements View<Value> {
     this.close();
   }
 
+  /** @param signal bounds only the first listing */
   async start(signal: AbortSignal | undefined): Promise<void> {
-    await this.list(signal === undefined ? {} : { signal });
-    signal?.addEventListener('abort', () => this.close(), { signal: this.closing.signal });
-    if (signal?.aborted) this.close();
-    this.run().catch((error: unknown) => {
-      if (!this.closing.signal.aborted) this.error = asClientError(error);
+    await this.replica.list(signal === undefined ? {} : { signal });
+    this.replica.run().catch((error: unknown) => {
+      if (this.refusal === null) this.error = asClientError(error);
       this.close();
     });
   }
 
-  private async run(): Promise<never> {
-    for (;;) {
-      await this.follow();
-      await readWithLeader((call) => this.list(call), this.closing.signal);
-    }
+  private readable(): ViewContent<Value> {
+    if (this.refusal) throw forCaller(this.refusal);
+    return this.content;
   }
 
-  /** A linearizable read that costs the same however large the range is. */
-  private async currentRevision(call: CallOptions): Promise<number> {
-    return (await this.client.kv.range(this.range.key, { countOnly: true, ...call })).header.revision;
-  }
-
-  private async list(call: CallOptions): Promise<void> {
-    const revision = await this.currentRevision(call);
-    const listed = new Map<string, Decoded<Value> | undefined>(
-      this.records.keys().map((id) => [id, undefined]),
-    );
-    try {
-      for await (const kv of this.client.kv.scan(this.range, { revision, ...call }))
-        listed.set(idOf(kv.key), await this.toRecord(kv));
-    } catch (error) {
-      if (!isHistoryLost(error)) throw error;
-      return this.list(call);
-    }
-    this.apply(listed, revision);
-    this.confirmedMs = performance.now();
-  }
-
-  /** Resolves when the range has to be listed again. */
-  private async follow(): Promise<void> {
-    const ending = new AbortController();
-    const signal = AbortSignal.any([ending.signal, this.closing.signal]);
-    const disconnected = Promise.withResolvers<void>();
-    const stopObserving = this.client.rpc.endpoints.observe(({ state }) => {
-      if (state !== 'connected') disconnected.resolve();
-    });
-    try {
-      await Promise.race([this.applyEvents(signal), this.keepConfirming(signal), disconnected.promise]);
-    } catch (error) {
-      if (!isOutage(error) && !isHistoryLost(error)) throw error;
-    } finally {
-      this.confirmedMs = null;
-      stopObserving();
-      ending.abort();
-    }
-  }
-
-  private async applyEvents(signal: AbortSignal): Promise<void> {
-    for await (const { events } of watchAfter(this.client, this.range, this.revision, { signal })) {
-      const changed = new Map<string, Decoded<Value> | undefined>();
-      for (const { type, kv } of events)
-        changed.set(idOf(kv.key), type === 'put' ? await this.toRecord(kv) : undefined);
-      // A new listing may have begun while the values were validated.
-      if (signal.aborted) return;
-      this.apply(changed, events.at(-1)?.kv.modRevision ?? this.revision);
-    }
-  }
-
-  /**
-   * A watch is silent both when nothing changes and when its member is frozen or behind. The answer to a new
-   * watch comes on the same stream, and so tells which it is. Resolves if the revision has gone backwards.
-   */
-  private async keepConfirming(signal: AbortSignal): Promise<void> {
-    const call = { signal, requireLeader: true };
-    for (;;) {
-      await sleep(CONFIRM_INTERVAL_MS, signal);
-      const [askedMs, shown] = [performance.now(), this.revision];
-      const revision = await this.currentRevision(call);
-      if (revision < shown) return;
-      if (revision > this.revision) {
-        await using probe = this.client.watch(this.range.key, call);
-        if ((await probe.created).revision < revision) continue;
-      }
-      if (!signal.aborted) this.confirmedMs = askedMs;
-    }
-  }
-
-  /** Copies the bytes, which would keep the whole response in memory. */
-  private toRecord(kv: KeyValue): Promise<Decoded<Value>> {
-    return tryDecode(withBytes(kv, copyBytes(kv.key), copyBytes(kv.value)), this.decode);
-  }
-
-  /** @param changed undefined for a key that no longer exists */
-  private apply(changed: ReadonlyMap<string, Decoded<Value> | undefined>, revision: number): void {
-    for (const [id, now] of changed) {
-      const before = this.records.get(id);
-      if (isSame(before, now)) continue;
-      if (now === undefined) this.records.delete(id);
-      else this.records.set(id, now);
-      for (const { known } of this.readers) {
-        if (!known.has(id)) known.set(id, before);
-        // Keys that come and go must not pile up behind a slow reader.
-        else if (now === undefined && known.get(id) === undefined) known.delete(id);
-      }
-    }
-    this.revision = revision;
-    for (const reader of this.readers) wake(reader);
+  private runRound(): Promise<void> {
+    this.nextRound = null;
+    return this.replica.catchUp();
   }
 }
 
-function wake({ waiting }: Reader<unknown>): void {
-  for (const resolve of waiting.splice(0)) resolve();
+function toPair<Value>(entry: Entry<Value>): [string, Value] {
+  return [entry.name, readValue(entry)];
 }
 
-/** After a restore, the same revision can stand for another value. */
-function isSame(one: Decoded<unknown> | undefined, other: Decoded<unknown> | undefined): boolean {
-  if (one === undefined || other === undefined) return one === other;
-  return one.kv.modRevision === other.kv.modRevision && equalBytes(one.kv.value, other.kv.value);
+/** @internal @param now undefined if the key was deleted */
+export function toChange<Value>(
+  key: string,
+  now: { readonly value: Value } | InvalidValueError | undefined,
+): Change<Value> {
+  if (now === undefined) return { type: 'delete', key, value: null };
+  if (now instanceof Error) return { type: 'invalid', key, value: null, error: now } as Change<Value>;
+  return { type: 'put', key, value: now.value };
 }

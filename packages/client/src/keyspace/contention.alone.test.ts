@@ -5,7 +5,7 @@ import { localError } from '../base/errors.ts';
 import { Kv } from '../kv/kv.ts';
 import type { RecipeClient } from '../recipes/client.ts';
 import { createSequentialKey } from '../recipes/keys.ts';
-import { contend } from './contention.ts';
+import { contend, untilWon } from './contention.ts';
 
 afterEach(() => {
   vi.useRealTimers();
@@ -45,6 +45,31 @@ test('each of a crowd at a sequence needs only a few attempts', async () => {
   await Promise.all([...Array.from({ length: 100 }, () => write({ ...client })), vi.runAllTimersAsync()]);
   expect(counts.writes).toBe(100);
   expect(counts.attempts).toBeLessThan(1_500);
+});
+
+test('among clients that never rest, one that has lost often gets its turn', async () => {
+  vi.useFakeTimers();
+  const random = new Random(1);
+  vi.spyOn(Math, 'random').mockImplementation(() => random.int(1_000) / 1_000);
+  let [commits, longestWait] = [0, 0];
+  const delay = () => new Promise((resolve) => setTimeout(resolve, 1 + random.int(3)));
+  const caller = async () => {
+    while (commits < 2_000) {
+      const began = commits;
+      await untilWon(undefined, async () => {
+        await delay();
+        const read = commits;
+        await delay();
+        return read === commits ? ++commits : null;
+      });
+      longestWait = Math.max(longestWait, commits - began);
+    }
+  };
+  const clock = async () => {
+    while (vi.getTimerCount() > 0) await vi.advanceTimersByTimeAsync(1_000);
+  };
+  await Promise.all([...Array.from({ length: 30 }, caller), clock()]);
+  expect(longestWait).toBeLessThan(1_100);
 });
 
 test('the callers of one group take turns', async () => {

@@ -9,6 +9,8 @@ import { sleep, unlessAborted } from '../base/waiting.ts';
 const MAX_PAUSE_MS = 1_000;
 /** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
 const MAX_PAUSE_ATTEMPTS = 10;
+/** The most attempts that a caller makes without a pause. */
+const MAX_STREAK = 16;
 
 /** For each key, what wakes its callers, in order. The first has its turn. */
 type Lines = Map<string, Set<() => void>>;
@@ -30,6 +32,10 @@ export async function contend<T>(
 
 /**
  * The random pauses alone, for callers that do not know their keys beforehand.
+ *
+ * The pauses grow quickly, which leaves few callers to collide. The last winner does not pause, though. So
+ * once the pauses are at their limit, a caller makes more attempts in a row after each, until it has its
+ * turn.
  * @param schedule decides when each attempt starts
  */
 export async function untilWon<T>(
@@ -38,7 +44,7 @@ export async function untilWon<T>(
   schedule: (timed: typeof attempt) => Promise<T | null> = (timed) => timed(),
 ): Promise<T> {
   let formerMs = 0;
-  for (let losses = 1; ; losses++) {
+  for (let losses = 1, streak = 1, untilPause = 1; ; losses++) {
     let beganMs = 0;
     const result = await schedule(() => {
       beganMs = performance.now();
@@ -47,8 +53,14 @@ export async function untilWon<T>(
     if (result !== null) return result;
     const attemptMs = performance.now() - beganMs;
     // One slow attempt may only have met an election.
-    await backOff(losses, Math.min(attemptMs, formerMs), signal);
+    const typicalMs = Math.min(attemptMs, formerMs);
     formerMs = attemptMs;
+    if (--untilPause > 0) continue;
+    const limitMs = Math.max(MAX_PAUSE_MS, MAX_PAUSE_ATTEMPTS * typicalMs);
+    const pauseMs = typicalMs === 0 ? 0 : Math.min((typicalMs * 4 ** losses) / 8, limitMs);
+    if (pauseMs === limitMs) streak = Math.min(2 * streak, MAX_STREAK);
+    untilPause = streak;
+    await sleep(Math.random() * pauseMs, signal);
   }
 }
 
@@ -76,13 +88,4 @@ async function inTurn<T>(
     if (wakeNext === undefined) lines.delete(key);
     else wakeNext();
   }
-}
-
-/** Doubling the pause would starve the unlucky. */
-async function backOff(losses: number, attemptMs: number, signal: AbortSignal | undefined): Promise<void> {
-  const maxMs = Math.min(
-    (losses ** 2 * attemptMs) / 2,
-    Math.max(MAX_PAUSE_MS, MAX_PAUSE_ATTEMPTS * attemptMs),
-  );
-  await sleep(Math.random() * maxMs, signal);
 }

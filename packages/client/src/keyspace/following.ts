@@ -34,7 +34,7 @@ type FollowOptions = Pick<WatchOptions, 'without' | 'signal'>;
 
 /** A watch of the changes after `revision`. */
 export function watchAfter(
-  client: Keyspace,
+  client: Pick<Keyspace, 'watch'>,
   selector: KeySelector,
   revision: number,
   options: FollowOptions,
