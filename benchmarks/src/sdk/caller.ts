@@ -1,26 +1,30 @@
 /**
  * The process of one library, so that each has its own heap and compiled code. It runs the jobs that it gets.
  */
-import { KEY_COUNT, type SdkFigures, type SdkJob, type SdkRow, VALUE, VERSIONS } from './rows.ts';
-
-/** Each resolves with the number of things that it has done, and throws if the answer is wrong. */
-type Work = Record<SdkRow['work'], (turn: number) => Promise<number>> & { close(): void };
+import {
+  check,
+  KEY_COUNT,
+  type Library,
+  type SdkFigures,
+  type SdkJob,
+  type Step,
+  VALUE,
+  VERSIONS,
+  type Work,
+  type WorkName,
+} from './rows.ts';
 
 const EVENTS = KEY_COUNT * VERSIONS;
-
-function check(isRight: boolean): number {
-  if (!isRight) throw new Error('the answer is wrong');
-  return 1;
-}
 
 async function sdk(endpoint: string): Promise<Work> {
   const { connect, prefix } = await import('@quorate/client');
   const client = connect(endpoint);
   return {
-    get: async (turn) => check((await client.kv.get(`data/${turn % KEY_COUNT}`))?.text === VALUE),
-    put: async (turn) => check((await client.kv.put(`put/${turn % KEY_COUNT}`, VALUE)).header.revision > 0),
-    list: async () => check((await client.kv.range(prefix('data/'))).kvs.length === KEY_COUNT),
-    async watch() {
+    get: () => async (turn) => check((await client.kv.get(`data/${turn % KEY_COUNT}`))?.text === VALUE),
+    put: () => async (turn) =>
+      check((await client.kv.put(`put/${turn % KEY_COUNT}`, VALUE)).header.revision > 0),
+    list: () => async () => check((await client.kv.range(prefix('data/'))).kvs.length === KEY_COUNT),
+    watch: () => async () => {
       let count = 0;
       for await (const { events } of client.watch(prefix('data/'), { startRevision: 1 })) {
         count += events.length;
@@ -28,7 +32,7 @@ async function sdk(endpoint: string): Promise<Work> {
       }
       return count;
     },
-    close: () => client.close(),
+    ...(await import('./view-work.ts')).viewWork(client),
   };
 }
 
@@ -36,11 +40,11 @@ async function etcd3(endpoint: string): Promise<Work> {
   const { Etcd3 } = await import('etcd3');
   const client = new Etcd3({ hosts: endpoint });
   return {
-    get: async (turn) => check((await client.get(`data/${turn % KEY_COUNT}`).string()) === VALUE),
-    put: async (turn) =>
+    get: () => async (turn) => check((await client.get(`data/${turn % KEY_COUNT}`).string()) === VALUE),
+    put: () => async (turn) =>
       check(Number((await client.put(`put/${turn % KEY_COUNT}`).value(VALUE)).header.revision) > 0),
-    list: async () => check((await client.getAll().prefix('data/').exec()).kvs.length === KEY_COUNT),
-    async watch() {
+    list: () => async () => check((await client.getAll().prefix('data/').exec()).kvs.length === KEY_COUNT),
+    watch: () => async () => {
       const watcher = client.watch().prefix('data/').startRevision('1').watcher();
       let count = 0;
       await new Promise<void>((resolve, reject) => {
@@ -51,35 +55,37 @@ async function etcd3(endpoint: string): Promise<Work> {
       await watcher.cancel();
       return count;
     },
-    close: () => client.close(),
   };
 }
 
-async function measure(work: Work, row: SdkRow, seconds: number): Promise<SdkFigures> {
+async function measure(step: Step, { callers, seconds }: SdkJob): Promise<SdkFigures> {
   const startMs = performance.now();
   const startCpu = process.cpuUsage();
   let turn = 0;
   let done = 0;
   const caller = async (): Promise<void> => {
     do {
-      const count = await work[row.work](turn++);
+      const count = await step(turn++);
       done += count;
     } while (performance.now() - startMs < 1000 * seconds);
   };
-  await Promise.all(Array.from({ length: row.callers }, caller));
+  await Promise.all(Array.from({ length: callers }, caller));
   const { user, system } = process.cpuUsage(startCpu);
   return { perSec: (1000 * done) / (performance.now() - startMs), clientCpuUs: (user + system) / done };
 }
 
-const open = process.argv[2] === 'sdk' ? sdk : etcd3;
-const works = new Map<string, Work>();
+async function redis(endpoint: string): Promise<Work> {
+  return (await import('./view-work.ts')).redisWork(endpoint);
+}
 
-process.on('message', async ({ row, endpoint, seconds }: SdkJob) => {
-  const work = works.get(endpoint) ?? (await open(endpoint));
-  works.set(endpoint, work);
-  process.send!(await measure(work, row, seconds));
+const open = { sdk, etcd3, 'node-redis': redis }[process.argv[2] as Library];
+let work: Work | undefined;
+const steps = new Map<WorkName, Step>();
+
+// All jobs of a process have the same endpoint.
+process.on('message', async (job: SdkJob) => {
+  work ??= await open(job.endpoint);
+  if (!steps.has(job.work)) steps.set(job.work, await work[job.work]!());
+  process.send!(await measure(steps.get(job.work)!, job));
 });
-process.on('disconnect', () => {
-  for (const work of works.values()) work.close();
-  process.exit();
-});
+process.on('disconnect', () => process.exit());

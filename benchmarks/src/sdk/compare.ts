@@ -1,19 +1,13 @@
-/** Runs our SDK and npm's `etcd3` in turns against the same server, each with its default settings. */
+/** Runs our SDK and its peers in turns, each with its default settings. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, op } from '@quorate/client';
+import { connect } from '@quorate/client';
 import { startEtcd, startQuorate } from '@quorate/testing';
 import { median } from '../figures.ts';
-import {
-  KEY_COUNT,
-  type Library,
-  type SdkFigures,
-  type SdkJob,
-  type SdkRow,
-  VALUE,
-  VERSIONS,
-} from './rows.ts';
+import { startValkey } from '../recipes/valkey.ts';
+import { KEY_COUNT, type Library, type SdkFigures, type SdkJob, type SdkRow, VERSIONS } from './rows.ts';
+import { fill } from './view-work.ts';
 
 export interface SdkSettings {
   readonly seconds: number;
@@ -22,27 +16,50 @@ export interface SdkSettings {
   readonly dataDirectory: string;
 }
 
-const LIBRARIES: readonly Library[] = ['sdk', 'etcd3'];
-const PUTS_PER_TXN = 100;
+/** One of the two sides of a row. */
+interface Side {
+  readonly caller: ChildProcess;
+  readonly job: Omit<SdkJob, 'seconds'>;
+}
 
 /** @returns the table */
 export async function compareSdks(rows: readonly SdkRow[], settings: SdkSettings): Promise<string> {
   const lines = [
-    '| case | SDK, a second | etcd3, a second | ratio | SDK, CPU us | etcd3, CPU us |',
-    '|---|---:|---:|---:|---:|---:|',
+    '| case | SDK, a second | peer | peer, a second | ratio | SDK, CPU us | peer, CPU us |',
+    '|---|---:|---|---:|---:|---:|---:|',
   ];
   for (const [name, ofServer] of Map.groupBy(rows, ({ server }) => server)) {
     const dataDirectory = mkdtempSync(join(settings.dataDirectory, 'bench-sdk-'));
     const server = await (name === 'etcd' ? startEtcd : startQuorate)({ dataDirectory });
-    const callers = LIBRARIES.map((library) => fork(join(import.meta.dirname, 'caller.ts'), [library]));
+    const needsValkey = ofServer.some(({ peer }) => peer?.library === 'node-redis');
+    const valkey = needsValkey ? await startValkey(dataDirectory) : null;
+    const callers = new Map<Library, ChildProcess>();
+    const sideOf = (row: SdkRow, library: Library, work: SdkRow['work']): Side => ({
+      caller: callers.getOrInsertComputed(library, () =>
+        fork(join(import.meta.dirname, 'caller.ts'), [library]),
+      ),
+      job: {
+        work,
+        callers: row.callers,
+        endpoint: library === 'node-redis' ? `127.0.0.1:${valkey!.port}` : server.endpoint,
+      },
+    });
     try {
-      await fill(server.endpoint);
+      await using client = connect(server.endpoint);
+      await fill(client, 'data/', KEY_COUNT, KEY_COUNT * VERSIONS);
       for (const row of ofServer) {
-        lines.push(await compareRow(callers, row, server.endpoint, settings));
+        const { peer = { name: 'etcd3', library: 'etcd3', work: row.work } } = row;
+        if (peer.library === 'node-redis' && valkey === null) {
+          console.error(`${row.name}: left out, since valkey-server is not on the PATH`);
+          continue;
+        }
+        const sides = [sideOf(row, 'sdk', row.work), sideOf(row, peer.library, peer.work)];
+        lines.push(await compareRow(row.name, peer.name, sides, settings));
         console.error(lines.at(-1));
       }
     } finally {
-      for (const caller of callers) caller.kill();
+      for (const caller of callers.values()) caller.kill();
+      await valkey?.stop();
       await server.stop();
       rmSync(dataDirectory, { recursive: true, force: true });
     }
@@ -50,41 +67,28 @@ export async function compareSdks(rows: readonly SdkRow[], settings: SdkSettings
   return `${lines.join('\n')}\n`;
 }
 
-async function fill(endpoint: string): Promise<void> {
-  await using client = connect(endpoint);
-  for (let first = 0; first < KEY_COUNT * VERSIONS; first += PUTS_PER_TXN) {
-    const puts = Array.from({ length: PUTS_PER_TXN }, (_, i) =>
-      op.put(`data/${(first + i) % KEY_COUNT}`, VALUE),
-    );
-    await client.kv
-      .txn()
-      .do(...puts)
-      .commit();
-  }
-}
-
 async function compareRow(
-  callers: readonly ChildProcess[],
-  row: SdkRow,
-  endpoint: string,
+  name: string,
+  peerName: string,
+  sides: readonly Side[],
   { seconds, warmupSec, repeats }: SdkSettings,
 ): Promise<string> {
-  const runs = callers.map((): SdkFigures[] => []);
-  for (const caller of callers) await run(caller, { row, endpoint, seconds: warmupSec });
+  const runs = sides.map((): SdkFigures[] => []);
+  for (const { caller, job } of sides) await run(caller, { ...job, seconds: warmupSec });
   for (let repeat = 0; repeat < repeats; repeat++)
-    for (const [i, caller] of callers.entries()) runs[i]!.push(await run(caller, { row, endpoint, seconds }));
+    for (const [i, { caller, job }] of sides.entries()) runs[i]!.push(await run(caller, { ...job, seconds }));
   const [ours, theirs] = runs.map((figures) => median(figures.map(({ perSec }) => perSec))) as [
     number,
     number,
   ];
   const rates = [ours, theirs].map((rate) => Math.round(rate).toLocaleString('en'));
-  const cpu = runs.map((figures) => median(figures.map(({ clientCpuUs }) => clientCpuUs)).toFixed(1));
-  return `| ${[row.name, ...rates, (ours / theirs).toFixed(1), ...cpu].join(' | ')} |`;
+  const cpu = runs.map((figures) => median(figures.map(({ clientCpuUs }) => clientCpuUs)).toFixed(2));
+  return `| ${[name, rates[0], peerName, rates[1], (ours / theirs).toFixed(1), ...cpu].join(' | ')} |`;
 }
 
 function run(caller: ChildProcess, job: SdkJob): Promise<SdkFigures> {
   return new Promise((resolve, reject) => {
-    const onExit = (): void => reject(new Error(`${job.row.name}: the caller has failed`));
+    const onExit = (): void => reject(new Error(`${job.work}: the caller has failed`));
     caller.once('exit', onExit).once('message', (figures: SdkFigures) => {
       caller.off('exit', onExit);
       resolve(figures);
