@@ -59,8 +59,8 @@ export function jsonField(name: string, bytes: Uint8Array): Record<string, strin
  * Revisions, versions and counts are numbers here: a store would need centuries at a million writes a second
  * to leave the safe integers. Ids stay `bigint`.
  */
-export function toCount(value: bigint): number {
-  return Number(value);
+export function toCount(value: bigint | number): number {
+  return typeof value === 'number' ? value : Number(value);
 }
 
 /**

@@ -55,7 +55,7 @@ export class KeyValue {
   readonly lease: bigint;
 
   /** The client makes these from the server's records. */
-  constructor(kv: wire.KeyValue) {
+  constructor(kv: wire.KeyValue | KeyValueFields) {
     this.key = kv.key;
     this.value = kv.value;
     this.createRevision = toCount(kv.createRevision);
@@ -80,9 +80,17 @@ export class KeyValue {
   }
 }
 
+type KeyValueFields = Omit<KeyValue, 'name' | 'text' | 'json'>;
+
+/** A `RangeResponse` whose records may have been converted while it was decoded. */
+export interface ListResponse extends Omit<wire.RangeResponse, 'kvs'> {
+  readonly kvs: readonly (wire.KeyValue | KeyValue)[];
+}
+
 /** The same record with another key or value. */
 export function withBytes(kv: KeyValue, key: Uint8Array, value: Uint8Array): KeyValue {
-  return Object.assign(Object.create(KeyValue.prototype), kv, { key, value });
+  const { createRevision, modRevision, version, lease } = kv;
+  return new KeyValue({ key, value, createRevision, modRevision, version, lease });
 }
 
 export function toKeyValue(kv: wire.KeyValue | undefined): KeyValue | null {
@@ -132,10 +140,10 @@ export interface NestedTxnResult {
   readonly responses: readonly OpResult[];
 }
 
-export function toRangeResult(response: wire.RangeResponse): RangeResult {
+export function toRangeResult(response: ListResponse): RangeResult {
   return {
     header: toHeader(response.header),
-    kvs: response.kvs.map((kv) => new KeyValue(kv)),
+    kvs: response.kvs.map((kv) => (kv instanceof KeyValue ? kv : new KeyValue(kv))),
     count: toCount(response.count),
     more: response.more,
   };

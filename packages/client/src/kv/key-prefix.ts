@@ -133,8 +133,7 @@ export class KeyPrefix {
 
   /** A response belongs to its call alone, so it is changed in place. */
   private stripResponse({ kvs, prevKvs, prevKv, responses = [] }: Response): void {
-    for (const kv of kvs ?? prevKvs ?? (prevKv ? [prevKv] : []))
-      Object.assign(kv, { key: this.strip(kv.key) });
+    for (const kv of kvs ?? prevKvs ?? (prevKv ? [prevKv] : [])) kv.key = this.strip(kv.key);
     for (const op of responses)
       this.stripResponse(
         op.responseRange ?? op.responsePut ?? op.responseDeleteRange ?? op.responseTxn ?? {},

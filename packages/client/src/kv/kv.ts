@@ -18,6 +18,7 @@ import {
   toTxnResult,
 } from '../base/response.ts';
 import { type Caller, callRun } from '../rpc/run-on-member.ts';
+import { LIST } from './list-decoder.ts';
 import {
   DELETE_RULES,
   type DeleteOptions,
@@ -77,7 +78,9 @@ export class Kv {
   /** All keys of a range in one answer. For ranges that may be large see `scan`. */
   async range(selector: KeySelector, options: RangeOptions & CallOptions = {}): Promise<RangeResult> {
     checkOptions(options, RULES.range);
-    return toRangeResult(await this.rpc.unary(KV.Range, rangeRequest(selector, options), 'read', options));
+    const request = rangeRequest(selector, options);
+    if (request.rangeEnd?.length) return toRangeResult(await this.rpc.unary(LIST, request, 'read', options));
+    return toRangeResult(await this.rpc.unary(KV.Range, request, 'read', options));
   }
 
   /** Number of keys in a range. The protocol cannot filter what it counts. */
