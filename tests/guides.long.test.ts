@@ -6,6 +6,7 @@ import { findEtcd, findProgram } from '@quorate/testing';
 import { describe, expect, test } from 'vitest';
 import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from './support/guide.ts';
 import { loadedCluster } from './support/loaded-cluster.ts';
+import { FULL_STORE, LOST_SITE } from './support/troubled-cluster.ts';
 
 const ROOT = new URL('..', import.meta.url).pathname;
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -22,6 +23,8 @@ const SETUP: Record<string, string> = {
   'coordination.md': `${START_MEMBER}\nQ=http://127.0.0.1:2379`,
   'configuration.md': `${START_MEMBER}\nuntil quoratectl settings unset audit-log; do sleep 0.2; done`,
   'doctor.md': START_MEMBER,
+  'full-store.md': FULL_STORE,
+  'lost-site.md': LOST_SITE,
   'faq.md': `${START_MEMBER}\nquoratectl put key value`,
   'leaked-certificate.md': loadedCluster(),
   'stolen-disk.md': loadedCluster('kill -KILL $!'),
@@ -42,6 +45,9 @@ const OUTPUT: Record<string, RegExp> = {
   'stolen-disk.md': /killed cert rotate-ca.*new ones for: app\n.*no former one.*hello\n.*no call failed\n/s,
   'backup.md': /precious\nvalue\n.*files are intact.*precious\nvalue\n/s,
   'tenants.md': / at .*dark.*apps\/shop\/.*CALLS\/S.*shop\/ .* of 100000.*500/s,
+  'full-store.md':
+    /space exceeded.*critical +quota.*killed settings set quota.*OK\n.*compacted.*1h\W+cluster.*met [1-9]\d* failures, went on, and lost nothing/s,
+  'lost-site.md': /Restored revision \d+.*127\.0\.0\.3:2380.*greeting\nhello\n.*went on, and lost nothing/s,
   'doctor.md': /ok +ports\n/,
   'clusters.md': /promoted.*removed.*greeting\nhello\n.*greeting\nhello\n/s,
   'moving-from-etcd.md': /Quorate is open.*meanwhile\nfollowed\n.*written-by\nquorate\n/s,

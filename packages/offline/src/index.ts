@@ -3,12 +3,14 @@
  * locked while a tool works on it, and is refused if a server is using it.
  */
 
+export { SAVED_FILES, type SavedSetup } from '@quorate/server/internal';
 export { DiskError, describeVerification, dumpWal, verifyWal, type WalVerification } from '@quorate/wal';
 export { type BackupRange, type BackupVerification, listBackup, verifyBackup } from './backup/inspect.ts';
 export { writeBackupKey } from './backup/keys.ts';
 export type { RestoreTarget } from './backup/plan.ts';
 export { type PastKeys, type PastKeysOptions, withPastKeys } from './backup/read-keys.ts';
 export { type BackupRestoreOptions, type RestoredBackup, restoreBackup } from './backup/restore.ts';
+export { readBackupSetup } from './backup/setup.ts';
 export type { BackupSource } from './backup/source.ts';
 export { issueUserCertificate, type UserCertificate } from './certificate.ts';
 export { type ClusterPlan, parseInitialCluster } from './cluster-plan.ts';

@@ -89,5 +89,6 @@ export function loadAge(): Promise<Age> {
   return import('./backup/node/age.ts');
 }
 export { followingRow, MOVE_TABLE } from './apply/move.ts';
+export { readSetup, SAVED_FILES, type SavedSetup } from './backup/setup-file.ts';
 export { AUTHORITY_TABLE } from './certificates/register.ts';
 export { copyCertificates } from './snapshot-file/certificate-bucket.ts';

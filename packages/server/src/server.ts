@@ -79,7 +79,7 @@ async function serve(
   const opened: (() => unknown)[] = [() => member.stop()];
   try {
     const backup =
-      config.backup && (await (await import('./backup/start.ts')).startBackup(member, config.backup));
+      config.backup && (await (await import('./backup/start.ts')).startBackup(member, config.backup, config));
     if (backup === null) warnOfUnusedSpool(config, world);
     const findWarnings = followSettings(member, config, world);
     const { env } = world;

@@ -15,6 +15,7 @@ import { parseHost, placeOf } from './place.ts';
 import { runPodCommand } from './pod/commands.ts';
 import { parseToken } from './protocol.ts';
 import { readdress } from './readdress.ts';
+import { recover } from './recover.ts';
 import { DEFAULT_FLAGS, INVITATION_VALIDITY_MS, inheritedFlags } from './upkeep.ts';
 
 const PLACE = { name: text(), host: text(), ...PORTS };
@@ -29,6 +30,10 @@ export async function runSetupCommand(
 ): Promise<string | null> {
   const folder = new SetupFolder(setupDirectoryOf(env) ?? noHome());
   if (command === 'pod' || command === 'resize') return runPodCommand(folder, command, words);
+  if (command === 'recover') {
+    await recover(folder, words, env);
+    return folder.configFile;
+  }
   if (command === 'invite') {
     await runInvite(folder, parse(words, { ...INVITE_PORT, count: text('1'), expires: text() }, 0).values);
     return null;

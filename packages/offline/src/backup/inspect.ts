@@ -9,6 +9,7 @@ import {
   type Point,
   readChunks,
   readSegment,
+  readSetup,
   type Stream,
   totalBytes,
   UnreadableFileError,
@@ -70,6 +71,10 @@ export async function verifyBackup(source: BackupSource): Promise<BackupVerifica
       if (found.join() === previous) break;
     }
     for (const problem of found) problems.push(problem);
+    await readSetup(storage, stream.name).catch((error: unknown) => {
+      if (!(error instanceof BackupFileError)) throw error;
+      problems.push(error.message);
+    });
     const fork = await findFork(storage, stream);
     if (fork !== null) problems.push(fork.description);
   }

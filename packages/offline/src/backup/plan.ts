@@ -113,13 +113,13 @@ async function planWithin(
   return { limit: { index, revision }, chains };
 }
 
-function endOf({ segments, snapshots }: Stream): { index: number; timeMs: number } {
+export function endOf({ segments, snapshots }: Stream): { index: number; timeMs: number } {
   const ends = [...segments.slice(-1), ...snapshots.slice(-1), { index: 0, timeMs: 0 }];
   return ends.reduce((a, b) => (b.index > a.index ? b : a));
 }
 
 /** Log indexes can be compared between streams only if they come from the same life of the same cluster. */
-async function checkSingleHistory(storage: BackupStorage, streams: readonly Stream[]): Promise<void> {
+export async function checkSingleHistory(storage: BackupStorage, streams: readonly Stream[]): Promise<void> {
   const distinct = (field: number): number => new Set(streams.map(({ name }) => name.split('-')[field])).size;
   const ends = streams.map(endOf);
   const wentBack = ends.some((a) =>

@@ -4,7 +4,8 @@
  *     log ──── log-shipper.ts ─────────────────────────▶ segments ──┐
  *     store ── snapshot-spool.ts, when retention.ts says ▶ snapshots ┴─▶ storage
  *
- * A third loop notices when the storage has lost the backup.
+ * A third loop notices when the storage has lost the backup, and a fourth saves what `setup-file.ts`
+ * describes.
  *
  * Members do not coordinate: each writes a stream of its own, whatever its role. A failing storage is retried
  * and reported, and never stops the member. `@quorate/offline` reads what is written here.
@@ -39,6 +40,7 @@ import {
   needsSnapshot,
   oldestToKeep,
 } from './retention.ts';
+import { setupPath } from './setup-file.ts';
 import { drainSpool, spoolSnapshot } from './snapshot-spool.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tasks } from './tasks.ts';
@@ -53,6 +55,8 @@ const READ_BACK_INTERVAL_MS = 24 * 60 * 60_000;
 const MAINTENANCE_RETRY_MS = 60_000;
 /** A sound backup is less than a second behind. */
 const REPORTED_LAG_SEC = 10;
+/** The authorities change when they are rotated. */
+const SETUP_INTERVAL_MS = 1_000;
 const JOIN_POLL_MS = 100;
 const STOP_TIMEOUT_MS = 3_000;
 
@@ -64,6 +68,8 @@ export interface BackupOptions {
   readonly spool: Spool;
   /** Whether the disk has room for a second copy of the store. */
   readonly hasRoomForCopy: () => boolean;
+  /** The present content of the stream's file `setup`. Give it only with a storage that encrypts. */
+  readonly encodeSetup?: (() => Promise<string>) | undefined;
 }
 
 /** Another data folder writes into this member's stream. */
@@ -163,7 +169,27 @@ export class Backup implements MetricsSource {
     });
     this.#maintaining = this.#maintainForever(open).catch((error) => this.#onLoopEnded(error));
     this.#probeForever().catch((error) => this.#onLoopEnded(error));
+    const { encodeSetup } = this.#options;
+    if (encodeSetup !== undefined)
+      this.#saveSetupForever(encodeSetup).catch((error) => this.#onLoopEnded(error));
     await shipping;
+  }
+
+  /**
+   * It is also written with each snapshot, which is what follows a loss of files or a change of the stream.
+   */
+  async #saveSetupForever(encode: () => Promise<string>): Promise<never> {
+    let saved: readonly unknown[] = [];
+    const save = async (): Promise<void> => {
+      const present = [this.#shipper.stream, await encode(), this.#newestSnapshot?.path] as const;
+      if (isDeepStrictEqual(present, saved)) return;
+      await this.#storage.put(setupPath(present[0]), Buffer.from(present[1]));
+      saved = present;
+    };
+    for (;;) {
+      await this.#tasks.retry('save the authorities and the configuration', save);
+      await this.#tasks.sleep(SETUP_INTERVAL_MS);
+    }
   }
 
   /** Uploads succeed in a folder or bucket that was emptied, so only a read shows that. */

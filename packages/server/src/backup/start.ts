@@ -4,15 +4,18 @@ import { lstatSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { BackupConfig } from '../config/backup.ts';
 import type { BackupLocation } from '../config/backup-location.ts';
+import type { ServerConfig } from '../config/config.ts';
 import type { Environment } from '../config/environment.ts';
 import { ConfigError } from '../config/errors.ts';
 import { SPOOL_FOLDER } from '../data-folder/data-folder.ts';
 import type { Feature } from '../http/feature.ts';
 import type { LoggedMember } from '../member/views.ts';
 import { hasRoomForCopy } from '../node/disk-space.ts';
+import { Pki } from '../tls/pki.ts';
 import { Backup } from './backup.ts';
 import { memberCipher } from './encryption.ts';
 import { DirectoryStorage } from './node/directory-storage.ts';
+import { encodeSetup } from './setup-file.ts';
 import type { BackupStorage } from './storage.ts';
 
 /** Loads the code for this kind of location. The function that it resolves with throws ConfigError. */
@@ -29,6 +32,7 @@ export async function storageOpener(
 export async function startBackup(
   member: LoggedMember,
   config: BackupConfig,
+  { setupDir, asFile }: Pick<ServerConfig, 'setupDir' | 'asFile'>,
 ): Promise<Feature & { state(): string }> {
   const spool = `${member.config.dataDirectory}/${SPOOL_FOLDER}`;
   const { location } = config;
@@ -37,11 +41,13 @@ export async function startBackup(
   await checkRecipients(config.recipients);
   const open = await storageOpener(location, process.env);
   const spoolStorage = new DirectoryStorage(spool);
+  const pki = setupDir === null || config.recipients.length === 0 ? null : new Pki(setupDir, member.env);
   const backup = new Backup(member, {
     policy: config,
     openStorage: (signal) => memberCipher(open(signal), spoolStorage, config.recipients),
     spool: spoolStorage,
     hasRoomForCopy: () => hasRoomForCopy(member),
+    encodeSetup: pki === null ? undefined : () => encodeSetup(pki, asFile),
   });
   return { metrics: backup, stop: () => backup.stop(), state: () => backup.state };
 }

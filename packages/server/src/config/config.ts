@@ -18,8 +18,9 @@ import type { FlagName } from './flags.ts';
 import { type AuditConfig, auditConfig, type LoggerOptions, logConfig } from './log.ts';
 import type { CorruptionCheckOptions, LeaseCheckpoints } from './member-config.ts';
 import { type MemoryConfig, memoryConfig } from './memory.ts';
+import { withAbsolutePaths } from './paths.ts';
 import { type RegistryConfig, registryConfig } from './registry.ts';
-import type { Settings } from './settings.ts';
+import type { FileSettings, Settings } from './settings.ts';
 import { type TlsConfig, type TlsScope, tlsConfigs } from './tls.ts';
 import { type TracingConfig, tracingConfig } from './tracing.ts';
 import { checkBindUrl, type EndpointUrl, isSecure } from './urls.ts';
@@ -96,6 +97,8 @@ export interface ServerConfig extends ClusterConfig {
   readonly startupDefragmentBytes: number;
   /** The configuration file that this was read from, if any. */
   readonly file: string | null;
+  /** What an encrypted backup keeps of the configuration. Its paths are absolute. */
+  readonly asFile: FileSettings;
   readonly memory: MemoryConfig;
   readonly autoSpace: AutoSpacePolicy;
   /** Null: off. */
@@ -181,6 +184,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     reusePort: settings.bool('socket-reuse-port'),
     startupDefragmentBytes: settings.number('bootstrap-defrag-threshold-megabytes') * 1024 ** 2,
     file: settings.file,
+    asFile: settings.asFile(withAbsolutePaths),
     warnings,
   };
   warnings.push(...adviceOn(config));

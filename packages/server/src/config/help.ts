@@ -19,6 +19,8 @@ export function helpText(): string {
     '    Prints further join commands, and serves them on --invite-port (2382), as init does.',
     '  quorate readdress [--host HOST] [--client-port PORT] [--peer-port PORT]',
     '    Gives the stopped member of init or join a new address, with certificates for it, and starts it.',
+    '  quorate recover LOCATION --key-file FILE [--stream NAME] [--to-revision N] [options of init]',
+    '    Restores an encrypted backup as a new cluster that the old clients trust, and prints how others join.',
     '  quorate pod, quorate resize',
     '    Keep the members in step with a StatefulSet. The Helm chart runs them.',
     '  quorate config print [FLAGS]',

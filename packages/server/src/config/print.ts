@@ -8,7 +8,7 @@ import type { ServerConfig } from './config.ts';
 import { FEATURE_GATES, type GateName } from './feature-gates.ts';
 import { FLAGS, type Flag, type FlagName } from './flags.ts';
 import { effectiveQuotaBytes } from './member-config.ts';
-import { type FlagValue, formatDuration, type Settings } from './settings.ts';
+import { type FlagValue, formatValue, type Settings } from './settings.ts';
 import { planThreads, thisMachine } from './thread-plan.ts';
 
 /** @param sourceOf names the origin of a flag that was given */
@@ -85,13 +85,6 @@ function overriddenValues(config: ServerConfig): Partial<Record<FlagName, FlagVa
     }
   }
   return values;
-}
-
-/** In the syntax of the command line. */
-function formatValue(flag: Flag, value: FlagValue): string {
-  if (typeof value === 'object')
-    return value.map((item) => (typeof item === 'string' ? item : item.text)).join();
-  return flag.kind === 'duration' && typeof value === 'number' ? formatDuration(value) : String(value);
 }
 
 function redact(name: FlagName, value: string): string {

@@ -9,6 +9,9 @@ import { type EndpointUrl, parseUrls } from './urls.ts';
 /** The type depends on the flag's kind. Durations are in milliseconds. */
 export type FlagValue = string | boolean | number | readonly string[] | readonly EndpointUrl[];
 
+/** Settings by the names of their flags, in the types that a configuration file has. */
+export type FileSettings = Readonly<Record<string, string | number | boolean>>;
+
 /** @throws ValueError */
 export function parseValue(flag: Flag, text: string): FlagValue {
   switch (flag.kind) {
@@ -86,6 +89,19 @@ export class Settings {
     });
   }
 
+  /** The flags that differ from their defaults, as a configuration file would have them. */
+  asFile(adjust: (flag: Flag, value: FlagValue) => FlagValue): FileSettings {
+    return Object.fromEntries(
+      this.changed().map((flag) => {
+        const value = adjust(flag, this.value(flag.name as FlagName));
+        return [
+          flag.name,
+          typeof value === 'object' || flag.kind === 'duration' ? formatValue(flag, value) : value,
+        ];
+      }),
+    );
+  }
+
   value(name: FlagName): FlagValue {
     const flag = findFlag(name)!;
     return this.given.get(name) ?? parseValue(flag, flag.defaultText);
@@ -102,4 +118,11 @@ const UNITS_MS = { h: 3_600_000, m: 60_000, s: 1000 };
 export function formatDuration(durationMs: number): string {
   const [unit, unitMs] = Object.entries(UNITS_MS).find(([, ms]) => durationMs % ms === 0) ?? ['ms', 1];
   return durationMs === 0 ? '0s' : `${durationMs / unitMs}${unit}`;
+}
+
+/** In the syntax of the command line. */
+export function formatValue(flag: Flag, value: FlagValue): string {
+  if (typeof value === 'object')
+    return value.map((item) => (typeof item === 'string' ? item : item.text)).join();
+  return flag.kind === 'duration' && typeof value === 'number' ? formatDuration(value) : String(value);
 }

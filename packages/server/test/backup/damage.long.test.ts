@@ -194,7 +194,11 @@ test.each(['itself', 'a link'])('the spool is refused as the location: %s', asyn
   const spool = join(dataDirectory, 'backup-spool');
   if (how === 'a link') symlinkSync(rig.source.location, spool);
   const location = { kind: 'directory', path: how === 'a link' ? rig.source.location : spool };
-  const start = () => startBackup({ config: { dataDirectory } } as Member, { location } as BackupConfig);
+  const start = () =>
+    startBackup({ config: { dataDirectory } } as Member, { location } as BackupConfig, {
+      setupDir: null,
+      asFile: {},
+    });
   await expect(start()).rejects.toThrow('--backup-to cannot be');
 });
 

@@ -1,0 +1,24 @@
+/** The authorities and the configuration that an encrypted backup holds beside the data. */
+import { readSetup, type SavedSetup } from '@quorate/server/internal';
+import { OfflineError } from '../errors.ts';
+import { checkSingleHistory, endOf } from './plan.ts';
+import { type BackupSource, openSource } from './source.ts';
+
+/**
+ * Takes them from the stream that reaches furthest. That of a member which was removed may have authorities
+ * that a thief has too.
+ * @throws OfflineError, or an error that names a damaged file
+ */
+export async function readBackupSetup(source: BackupSource): Promise<SavedSetup> {
+  const { storage, streams } = await openSource(source);
+  await checkSingleHistory(storage, streams);
+  for (const { name } of streams.toSorted((a, b) => endOf(b).index - endOf(a).index)) {
+    const setup = await readSetup(storage, name);
+    if (setup !== null) return setup;
+  }
+  throw new OfflineError(
+    'not-found',
+    `the backup in ${source.location} holds no authorities. It has them if it is encrypted, and a member from ` +
+      '`quorate init` or `join` has written it with release 0.3 or later. `quoratectl backup restore` restores its data alone',
+  );
+}
