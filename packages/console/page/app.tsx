@@ -26,7 +26,7 @@ import { lastWords, wouldLoseWork } from './lib/leaving.ts';
 import { loggedInUser } from './lib/login.ts';
 import { choose, language, t, theme } from './lib/preferences.ts';
 import { link, route } from './lib/route.ts';
-import { current, health, logOut, site } from './lib/session.ts';
+import { current, health, isLockedOut, logOut, site } from './lib/session.ts';
 import { LivePage } from './live.tsx';
 import { ask, Dialogs } from './ui/dialog.tsx';
 import { Badge, Button, Failure, Notice } from './ui/parts.tsx';
@@ -72,7 +72,11 @@ export function App(): VNode {
         {asksLogin && <Login />}
         {/* The page stays behind a login, so that an expired token does not cost an unsaved edit. */}
         {current.value !== null && (
-          <div class="page" hidden={asksLogin} key={selected}>
+          <div
+            class="page"
+            hidden={asksLogin || (isLockedOut.value && current.value.areRightsKnown)}
+            key={selected}
+          >
             <Guarded view={View} />
           </div>
         )}

@@ -30,8 +30,10 @@ export const VIEWS: readonly (readonly [name: string, address: string, text: str
   ['cluster', 'cluster', 'Follower'],
   ['space', 'cluster/space', 'Largest keys'],
   ['top', 'cluster/top', 'Hot keys'],
+  ['settings', 'cluster/settings', 'quota-backend-bytes'],
   ['users', 'access/users', 'checkout'],
   ['roles', 'access/roles', 'Read and write'],
   ['matrix', 'access/matrix', 'In part'],
+  ['certificates', 'access/certificates', 'knows no certificate'],
   ['quotas', 'access/quotas', '/users/'],
 ];

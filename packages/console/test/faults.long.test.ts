@@ -1,4 +1,5 @@
 /** What the console does when others write too, calls are slow, logins end, or it cannot know something. */
+import { once } from 'node:events';
 import { type Client, connect, op, prefix } from '@quorate/client';
 import { ServiceRegistry } from '@quorate/client/recipes';
 import { connect as connectAsPage } from '@quorate/client/web';
@@ -82,7 +83,7 @@ describe.skipIf(CHROMIUM === null)('the console writes only what the user has se
     for (const value of ['a b\n', 'a b \r\n']) await admin.kv.put('/diff/space', value);
     await tab.go('history?key=/diff/space');
     await tab.sees('Only white space differs');
-    expect(await tab.page.locator('del, ins').allTextContents()).toEqual(['a·b', 'a·b·␍']);
+    expect(await tab.page.locator('del, ins').allTextContents()).toEqual(['a·b', 'a·b·\\r']);
   });
 
   test('a question ends with its view, and one that runs cannot be cancelled', async () => {
@@ -221,6 +222,47 @@ describe.skipIf(CHROMIUM === null)('the console says only what it knows', () => 
     await tab.sees('3 keys');
   });
 
+  test('Cluster warns that history will fill the store, and Settings says which source wins', async () => {
+    const tab = await open('cluster/settings');
+    await tab.sees('Default', tab.row('quota-backend-bytes'));
+    await tab.click('Edit', tab.row('quota-backend-bytes'));
+    await tab.confirm('Save', { value: '8MiB' });
+    await tab.sees('The cluster', tab.row('8MiB'));
+    for (let round = 0; round < 50; round++) await admin.kv.put('/history', 'x'.repeat(100_000));
+    await expect.poll(() => admin.maintenance.warnings(), WAIT).not.toEqual([]);
+    await tab.go('cluster');
+    await tab.sees('History will fill the store');
+    await tab.sees('settings set auto-compaction-retention');
+    await tab.go('cluster/settings');
+    await tab.click('Edit', tab.row('quota-backend-bytes'));
+    await tab.confirm('Save', { value: '' });
+    await tab.sees('Default', tab.row('quota-backend-bytes'));
+  });
+
+  test('Coordination lists permits, shards, schedules and rate limiters, and takes none for a lock', async () => {
+    const stop = new AbortController();
+    const { signal } = stop;
+    const hold = (scope: { signal: AbortSignal }) => scope.signal.aborted || once(scope.signal, 'abort');
+    const running = Promise.allSettled([
+      ...[1, 2, 3].map(() => admin.withPermit('exports', 2, () => hold({ signal }), { signal })),
+      admin.shards('mailboxes', 8, hold, { signal }),
+      admin.schedule('report', '0 3 1 1 *', () => {}, { timeZone: 'Europe/Berlin', signal }),
+    ]);
+    await admin.rateLimiter('api', { limit: 100, perMs: 3_600_000 }).take('tenant');
+    const tab = await open('coordination/permits');
+    await tab.sees('2 / 2', tab.row('exports'));
+    await tab.go('coordination/shards');
+    await tab.sees('owns 8', tab.row('mailboxes'));
+    await tab.go('coordination/schedules');
+    await tab.sees('1 ready', tab.row('Europe/Berlin'));
+    await tab.go('coordination/limiters');
+    await tab.sees('1', tab.row('api'));
+    await tab.go('coordination/locks');
+    await tab.sees('Nobody holds a lock');
+    stop.abort();
+    await running;
+  });
+
   test('an error is in the language of the page', async () => {
     const tab = await open('access/roles', undefined, 'zh-CN');
     await tab.click('添加角色');
@@ -298,6 +340,12 @@ describe.skipIf(CHROMIUM === null)('logins', () => {
     await tab.click('Edit');
     await tab.type('hidden edit');
     await setPassword('ann', 'new');
+    await tab.sees('This cluster asks who you are');
+    // An outage does not bring the last user's page back either.
+    await tab.page.route('**/site.json', (route) => route.abort());
+    await tab.sees('The cluster cannot be reached');
+    expect(await tab.page.locator('.page').isHidden()).toBe(true);
+    await tab.page.unrouteAll();
     await tab.logIn('shop', 'shop-password');
     await tab.sees('shop', tab.page.locator('.who'));
     expect(tab.page.url()).not.toContain('secret');

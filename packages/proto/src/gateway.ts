@@ -57,6 +57,11 @@ quoratepb.Quorate/Top quorate/top
 quoratepb.Quorate/Members quorate/members
 quoratepb.Quorate/Maintain quorate/maintain
 quoratepb.Quorate/Logout quorate/logout
+quoratepb.Quorate/Warnings quorate/warnings
+quoratepb.Quorate/SettingSet quorate/setting/set
+quoratepb.Quorate/SettingList quorate/setting/list
+quoratepb.Quorate/CertificateList quorate/certificate/list
+quoratepb.Quorate/CertificateRevoke quorate/certificate/revoke
 quoratepb.Quorate/QuotaSet quorate/quota/set
 quoratepb.Quorate/QuotaDelete quorate/quota/delete
 quoratepb.Quorate/QuotaList quorate/quota/list

@@ -5,6 +5,7 @@ import { t } from '../lib/preferences.ts';
 import { logIn, mayAdminister, session } from '../lib/session.ts';
 import { ask } from '../ui/dialog.tsx';
 import { Button, Notice, PageHead, Tabs } from '../ui/parts.tsx';
+import { Certificates } from './certificates.tsx';
 import { NewPassword, passwordOf } from './change.tsx';
 import { Matrix } from './matrix.tsx';
 import { Quotas } from './quotas.tsx';
@@ -41,6 +42,7 @@ export function AccessPage(): VNode {
           ['roles', t('Roles', '角色'), Roles],
           ['matrix', t('Who may do what', '权限矩阵'), Matrix],
           ['quotas', t('Quotas', '配额'), Quotas],
+          session().rights.isRoot && ['certificates', t('Certificates', '证书'), Certificates],
         ]}
       />
     </>

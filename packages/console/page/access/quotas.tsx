@@ -1,14 +1,13 @@
 /** Quotas of prefixes, and limits of users. */
-import { isUnsupported, type Quota, type UserLimit } from '@quorate/client/web';
+import type { Quota, UserLimit } from '@quorate/client/web';
 import { Plus } from 'lucide-preact';
 import type { VNode } from 'preact';
-import { errorText } from '../lib/errors.ts';
 import { count, size } from '../lib/format.ts';
 import { keyOf } from '../lib/keys.ts';
 import { useLoad } from '../lib/load.ts';
 import { t } from '../lib/preferences.ts';
 import { mayAdminister, session } from '../lib/session.ts';
-import { Await, Bar, Button, Card, fullness, KeyLink, Notice, Table } from '../ui/parts.tsx';
+import { Await, Bar, Button, Card, fullness, KeyLink, Table } from '../ui/parts.tsx';
 import { askLimit, askQuota, askRemove } from './bounds.tsx';
 
 export function Quotas(): VNode {
@@ -24,7 +23,6 @@ export function Quotas(): VNode {
     },
     { everyMs: 5000 },
   );
-  if (isUnsupported(loaded.error)) return <Notice tone="info">{errorText(loaded.error)}</Notice>;
   return (
     <Await of={loaded}>
       {({ quotas, limits }) => (

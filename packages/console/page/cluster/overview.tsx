@@ -13,6 +13,7 @@ import { Chart } from './chart.tsx';
 import { askCompact, askDefragment, askDisarm, askSnapshot } from './maintenance.tsx';
 import { askAdd, askLead, askPromote, askRemove } from './membership.tsx';
 import { type ClusterState, type MemberState, readCluster } from './state.ts';
+import { Warnings } from './warnings.tsx';
 
 export function Overview(): VNode {
   const loaded = useLoad<ClusterState>([], readCluster, { everyMs: 2000 });
@@ -32,6 +33,7 @@ export function Overview(): VNode {
           {cluster.alarms.map((alarm) => (
             <AlarmNotice key={`${alarm.memberId} ${alarm.kind}`} alarm={alarm} cluster={cluster} />
           ))}
+          {session().rights.isRoot && <Warnings />}
           <Figures cluster={cluster} />
           <Members cluster={cluster} />
           <div class="grid">
@@ -79,8 +81,8 @@ function AlarmNotice({ alarm, cluster }: { alarm: Alarm; cluster: ClusterState }
           </strong>{' '}
           <a href={link('cluster/space')}>{t('Find what fills it', '查看空间占用')}</a>
           {t(
-            ' and delete what you can. Then compact, defragment each member, and clear the alarm.',
-            '并删除不需要的数据，然后压缩、逐个整理成员碎片，再清除告警。',
+            ' and delete what you can. Then compact, defragment each member, and clear the alarm. If its disk has room, you can instead raise the quota under Settings.',
+            '并删除不需要的数据，然后压缩、逐个整理成员碎片，再清除告警。如果磁盘仍有空间，也可以在“设置”中提高配额。',
           )}
         </>
       ) : alarm.kind === 'CORRUPT' ? (

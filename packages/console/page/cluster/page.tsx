@@ -4,6 +4,7 @@ import { t } from '../lib/preferences.ts';
 import { session } from '../lib/session.ts';
 import { PageHead, Tabs } from '../ui/parts.tsx';
 import { Overview } from './overview.tsx';
+import { Settings } from './settings.tsx';
 import { SpaceByPrefix } from './space.tsx';
 import { TopActivity } from './top.tsx';
 
@@ -19,6 +20,7 @@ export function ClusterPage(): VNode {
           ['members', t('Overview', '概览'), Overview],
           session().areRightsKnown && ['space', t('Space', '空间'), SpaceByPrefix],
           session().rights.isRoot && ['top', t('Top', '热点'), TopActivity],
+          session().rights.isRoot && ['settings', t('Settings', '设置'), Settings],
         ]}
       />
     </>

@@ -1,7 +1,6 @@
 /** Who calls the cluster now, and for what. */
-import { type Activity, isUnsupported, type Top } from '@quorate/client/web';
+import type { Activity, Top } from '@quorate/client/web';
 import type { ComponentChildren, VNode } from 'preact';
-import { errorText } from '../lib/errors.ts';
 import { count, milliseconds, size } from '../lib/format.ts';
 import { type Key, keyOf, shown } from '../lib/keys.ts';
 import { useLoad } from '../lib/load.ts';
@@ -14,7 +13,6 @@ export function TopActivity(): VNode {
     ({ client, signal }) => client.inspect.top({ durationMs: 2000, limit: 10, depth: 2, signal }),
     { everyMs: 1 },
   );
-  if (isUnsupported(loaded.error)) return <Notice tone="info">{errorText(loaded.error)}</Notice>;
   const user = (name: Key): ComponentChildren =>
     shown(name) || <span class="muted">{t('No user', '无用户')}</span>;
   return (

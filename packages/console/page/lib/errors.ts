@@ -26,8 +26,8 @@ export function errorText(error: unknown): string {
   if (!(error instanceof ClientError)) return error instanceof Error ? error.message : String(error);
   if (isUnsupported(error))
     return t(
-      'This server cannot tell that. It needs Quorate 0.2 or later.',
-      '此服务器不提供该功能，需要 Quorate 0.2 或更高版本。',
+      'This server cannot tell that. It needs a current release of Quorate.',
+      '此服务器不提供该功能，需要最新版本的 Quorate。',
     );
   const doubt = error.outcomeUnknown
     ? t(

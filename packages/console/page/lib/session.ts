@@ -32,6 +32,8 @@ export interface Session {
 export type Health = MemberState | 'starting' | 'login' | 'offline';
 
 export const health: Signal<Health> = signal('starting');
+/** From the end of a login until the next one, even through an outage, the last user's work is hidden. */
+export const isLockedOut: Signal<boolean> = signal(false);
 /** What the member that served the page has last told. Null until it has answered. */
 export const site: Signal<Site | null> = signal(null);
 /** Pages are shown only once this is set, and use `session()`. */
@@ -125,6 +127,7 @@ async function beat(): Promise<void> {
   batch(() => {
     if (found === 'ok' && health.value !== 'ok' && health.value !== 'starting') refresh();
     health.value = found;
+    if (found === 'ok' || found === 'login') isLockedOut.value = found === 'login';
   });
 }
 

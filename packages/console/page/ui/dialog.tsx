@@ -9,7 +9,7 @@ import { hasCode } from '../lib/errors.ts';
 import { guardWork } from '../lib/leaving.ts';
 import { t } from '../lib/preferences.ts';
 import { route } from '../lib/route.ts';
-import { health, refresh } from '../lib/session.ts';
+import { isLockedOut, refresh } from '../lib/session.ts';
 import { type Answers, Button, Failure, Form } from './parts.tsx';
 
 export interface Question {
@@ -73,7 +73,7 @@ function Dialog({ question }: { question: Question }): VNode {
     if (open.value === question) open.value = null;
   };
   // It makes way for the login, and comes back with all that was typed.
-  const isHidden = health.value === 'login';
+  const isHidden = isLockedOut.value;
   useLayoutEffect(() => (isHidden ? element.current!.close() : element.current!.showModal()), [isHidden]);
   useLayoutEffect(() => {
     if (isStale && aborter === null) close();
@@ -117,19 +117,21 @@ function Dialog({ question }: { question: Question }): VNode {
       <Form onSubmit={(answers) => void (aborter === null && !isStale && run(answers))}>
         <h2 id="question">{question.title}</h2>
         {question.body}
-        <Failure error={error} />
-        <div class="actions">
-          <output class="muted">{aborter && (progress || t('Working…', '处理中…'))}</output>
-          {aborter && question.canStop ? (
-            <Button onClick={() => aborter.abort()}>{t('Stop', '停止')}</Button>
-          ) : (
-            <Button onClick={close} disabled={aborter !== null}>
-              {error ? t('Close', '关闭') : t('Cancel', '取消')}
+        <div class="answer">
+          <Failure error={error} />
+          <div class="actions">
+            <output class="muted">{aborter && (progress || t('Working…', '处理中…'))}</output>
+            {aborter && question.canStop ? (
+              <Button onClick={() => aborter.abort()}>{t('Stop', '停止')}</Button>
+            ) : (
+              <Button onClick={close} disabled={aborter !== null}>
+                {error ? t('Close', '关闭') : t('Cancel', '取消')}
+              </Button>
+            )}
+            <Button kind={question.isDangerous ? 'danger' : 'primary'} disabled={aborter !== null || isStale}>
+              {question.action}
             </Button>
-          )}
-          <Button kind={question.isDangerous ? 'danger' : 'primary'} disabled={aborter !== null || isStale}>
-            {question.action}
-          </Button>
+          </div>
         </div>
       </Form>
     </dialog>

@@ -14,7 +14,7 @@ export interface Version {
 }
 
 const STEP = 1000;
-const MARKS: Readonly<Record<string, string>> = { ' ': '·', '\t': '→', '\r': '␍' };
+const MARKS: Readonly<Record<string, string>> = { ' ': '·', '\t': '→', '\r': '\\r' };
 
 /** Null stands for a missing key. */
 export function Diff({ before, after }: { before: Version | null; after: Version | null }): VNode {

@@ -1,4 +1,5 @@
 /** The small parts that all pages are made of. */
+import { isUnsupported } from '@quorate/client/web';
 import { CircleAlert, Info, type LucideIcon, TriangleAlert } from 'lucide-preact';
 import type { ComponentChildren, ComponentProps, VNode } from 'preact';
 import { errorText } from '../lib/errors.ts';
@@ -62,7 +63,7 @@ export function Notice({
 }
 
 export function Failure({ error }: { error: unknown }): VNode | null {
-  return error ? <Notice tone="bad">{errorText(error)}</Notice> : null;
+  return error ? <Notice tone={isUnsupported(error) ? 'info' : 'bad'}>{errorText(error)}</Notice> : null;
 }
 
 /** Shows what has been loaded, and why it is missing or stale. An outage has one notice for the whole page. */

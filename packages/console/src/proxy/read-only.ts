@@ -7,6 +7,7 @@ const READS: ReadonlySet<string> = new Set([
   ...['Range', 'Watch', 'LeaseTimeToLive', 'LeaseLeases', 'MemberList', 'Members', 'Status', 'Snapshot'],
   ...['Authenticate', 'Logout', 'AuthStatus', 'UserGet', 'UserList', 'RoleGet', 'RoleList'],
   ...['History', 'RevisionAt', 'Usage', 'Search', 'Top', 'QuotaList', 'LimitList'],
+  ...['SettingList', 'Warnings', 'CertificateList'],
 ]);
 
 /** @param request null for a stream of requests */

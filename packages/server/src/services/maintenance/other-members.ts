@@ -23,7 +23,9 @@ import { fail, type Route, unaryRoute } from '../unary.ts';
 
 const REPORT_CALL = 'member-report';
 const MAINTAIN_CALL = 'member-maintain';
-const REPORT_TIMEOUT_MS = 2_000;
+const REPORT_TIMEOUT_MS = 3_000;
+/** A busy member reports without its metrics, so that it is not taken for one that is down. */
+const METRICS_TIMEOUT_MS = 1_000;
 /** The defragmentation of a large database takes minutes. */
 const MAINTAIN_TIMEOUT_MS = 3_600_000;
 const MAX_METRICS = 32;
@@ -39,8 +41,15 @@ export interface OwnPart {
 export function otherMemberHandlers(member: ServedMember, header: ResponseHeader, own: OwnPart): Route[] {
   const { network } = member;
 
+  async function ownMetrics(): Promise<string> {
+    const { promise, resolve } = Promise.withResolvers<string>();
+    const timer = member.env.setTimer(METRICS_TIMEOUT_MS, () => resolve(''));
+    own.metrics().then(resolve, () => resolve(''));
+    return promise.finally(() => timer.cancel());
+  }
+
   async function ownReport({ metrics: names }: MembersRequest): Promise<Init<MemberReport>> {
-    const lines = names.length === 0 ? [] : (await own.metrics()).split('\n');
+    const lines = names.length === 0 ? [] : (await ownMetrics()).split('\n');
     if (member.ended) throw new DomainError('SERVER_STOPPED');
     const wanted = new Set(names);
     const metrics = lines.filter((line) => wanted.has(/^\w*/.exec(line)![0])).join('\n');

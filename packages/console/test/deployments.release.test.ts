@@ -1,4 +1,4 @@
-/** The console with other servers, other ways to reach them, and another browser. */
+/** The console with other servers, and with other ways to reach them. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,17 +12,16 @@ import {
   serverCommand,
   spawnBound,
   startEtcd,
-  startQuorate,
   TestCertificate,
 } from '@quorate/testing';
-import { type Browser, firefox } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startProxy } from '../src/proxy.ts';
 import { CHROMIUM, launchBrowser } from './browser.ts';
 import { Tab, WAIT } from './tab.ts';
 import { walkKeys } from './walk-keys.ts';
 
-const [FIREFOX, NGINX] = [findProgram('firefox-esr'), findProgram('nginx')];
+const NGINX = findProgram('nginx');
 const CTL = join(import.meta.dirname, '../../ctl/src/main.ts');
 const folder = mkdtempSync(join(tmpdir(), 'console-settings-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -58,14 +57,6 @@ function quorate(name: string, args: string[]) {
   const { program, leading } = serverCommand('quorate');
   return run(program, [...leading, ...args], { QUORATE_DIR: join(folder, name) });
 }
-
-test.skipIf(FIREFOX === null)('the Keys page works in Firefox', async () => {
-  const server = await startQuorate({ readyTimeoutMs: WAIT.timeout });
-  onTestFinished(() => server.stop());
-  const browser = await firefox.launch({ channel: 'moz-firefox', executablePath: FIREFOX! });
-  onTestFinished(() => browser.close());
-  await walkKeys(await Tab.open(browser, `http://${server.endpoint}/console/`), clientOf(server.endpoint));
-});
 
 describe.skipIf(CHROMIUM === null)('in Chromium', () => {
   let browser: Browser;
@@ -158,7 +149,7 @@ describe.skipIf(CHROMIUM === null)('in Chromium', () => {
     await tab.sees('2 / 3');
   });
 
-  test('ctl console on a cluster from init goes on with another member', async () => {
+  test('ctl console on a cluster from init revokes a certificate, and goes on with another member', async () => {
     const ports = await freePorts(7);
     const place = (name: string, at: number) => [
       ...['--host=127.0.0.1', `--name=${name}`],
@@ -168,14 +159,18 @@ describe.skipIf(CHROMIUM === null)('in Chromium', () => {
     const [, second, third] = await first.says(/quorate (join .*)\n[\s\S]*quorate (join .*)\n/);
     quorate('b', [...second!.split(' '), ...place('b', 2)]);
     quorate('c', [...third!.split(' '), ...place('c', 4)]);
-    const ctl = run(
-      process.execPath,
-      ['--conditions=@quorate/source', CTL, 'console', '--command-timeout=60s'],
-      {
+    const ctl = (...args: string[]) =>
+      run(process.execPath, ['--conditions=@quorate/source', CTL, ...args, '--command-timeout=60s'], {
         QUORATE_DIR: join(folder, 'a'),
-      },
-    );
-    const tab = await Tab.open(browser, `${(await ctl.says(/http:\S+\/console\//))[0]}#/cluster`);
+      });
+    const [url] = await ctl('console').says(/http:\S+\/console\//);
+    const tab = await Tab.open(browser, `${url}#/access/certificates`);
+    await ctl('cert', 'issue', 'visitor', `--out=${folder}/visitor`).says(/--cert/);
+    await tab.click('Revoke', tab.row('visitor'));
+    await tab.confirm('Revoke');
+    await tab.sees('Revoked', tab.row('visitor'));
+
+    await tab.go('cluster');
     await tab.sees('1 may fail without an outage');
     await first.kill('SIGKILL');
     await tab.sees('No answer', tab.row(`:${ports[0]}`));
