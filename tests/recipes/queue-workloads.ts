@@ -2,8 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClientError, prefix, toText } from '@quorate/client';
 import { type Job, Queue } from '@quorate/client/recipes';
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import { checkJobs, checkQueue, type SeenDelivery } from './checkers.ts';
+import { Program } from './program.ts';
+import { eventually } from './support.ts';
 import { type Bed, now, TTL_SEC, type Workload } from './workload.ts';
 
 const DELAY_MS = 500;
@@ -97,12 +99,19 @@ export function queueWorkload(
   };
 }
 
-/** Jobs are pushed in transactions, of which some fail. Two workers consume them, and often fail too. */
-export function workerWorkload({ client, random, producers }: Bed): Workload {
+/**
+ * Jobs are pushed in transactions, of which some fail, and with ids, by pushes that are repeated. Workers
+ * fail, crash and stop. Each job counts its effect in the transaction that acknowledges it.
+ */
+export function workerWorkload({ client, random, producers, consumers }: Bed): Workload {
   const queue = new Queue(client, 'work');
+  const effects = client.namespace('effects/');
   const handled = new Set<string>();
+  const seen = { retries: 0, crashes: 0, stops: 0 };
+  const violations: string[] = [];
+  const named: string[] = [];
   let stored: string[] = [];
-  let [next, retries] = [0, 0];
+  let next = 0;
   producers.add(1, async () => {
     const job = String(next++);
     await client.transact(async (transaction) => {
@@ -112,30 +121,57 @@ export function workerWorkload({ client, random, producers }: Bed): Workload {
     });
     await sleep(300);
   });
-  const handler = ({ value, attempt }: Job): void => {
+  producers.add(1, async () => {
+    const id = `named-${next++}`;
+    for (const _ of [1, 2]) {
+      await eventually(() => queue.push(id, { id }));
+      await sleep(200);
+    }
+    named.push(id);
+  });
+
+  async function handle(job: Job): Promise<void> {
+    const name = toText(job.value);
     if (random.chance(0.3)) throw new Error('try again');
-    if (attempt > 1) retries++;
-    handled.add(toText(value));
-  };
-  const stopping = new AbortController();
-  onTestFinished(() => stopping.abort());
-  const options = {
-    concurrency: 3,
-    maxAttempts: Infinity,
-    backoff: 100,
-    ttlSec: TTL_SEC,
-    signal: stopping.signal,
-  };
-  const failures: string[] = [];
-  for (const _ of [1, 2])
-    queue.consume(handler, options).catch((error) => failures.push(`a worker ended: ${error}`));
+    if (job.attempt > 1) seen.retries++;
+    handled.add(name);
+    await sleep(random.int(100), null, { signal: job.signal });
+    await effects.transact(async (transaction) => {
+      transaction.put(name, `${(await transaction.get(name))?.text ?? ''}+`);
+      await job.ack({ transaction });
+    });
+  }
+  consumers.add(2, async () => {
+    const program = new Program(client);
+    const stopping = new AbortController();
+    const options = {
+      concurrency: 3,
+      maxAttempts: Infinity,
+      backoff: 100,
+      ttlSec: TTL_SEC,
+      graceMs: random.pick([0, 200]),
+    };
+    const consuming = new Queue(program, 'work')
+      .consume(handle, { ...options, signal: stopping.signal })
+      .catch((error) => error.code === 'CLOSED' || violations.push(`a worker ended: ${error}`));
+    await sleep(1_000 + random.int(3_000));
+    const crashes = random.chance(0.4);
+    if (crashes) program.crash();
+    seen[crashes ? 'crashes' : 'stops']++;
+    stopping.abort();
+    await consuming;
+  });
   return {
-    coverage: () => ({ retries }),
+    coverage: () => seen,
     async drained() {
       expect(await queue.stats()).toMatchObject(EMPTY);
-      stored = (await client.kv.range(prefix('work/'))).kvs.map(({ name }) => name.slice('work/'.length));
-      expect(stored.filter((job) => !handled.has(job))).toEqual([]);
+      const committed = (await client.kv.range(prefix('work/'))).kvs;
+      stored = [...named, ...committed.map(({ name }) => name.slice('work/'.length))];
+      for (const job of stored) {
+        const count = (await effects.kv.get(job))?.text.length ?? 0;
+        if (count !== 1) violations.push(`${count} effects: ${job}`);
+      }
     },
-    check: () => [...failures, ...checkJobs(stored, handled)],
+    check: () => [...violations, ...checkJobs(stored, handled)],
   };
 }

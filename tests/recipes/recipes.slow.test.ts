@@ -227,7 +227,8 @@ describe('coordination', () => {
     }
     expect(await status('POST /queues/q/take')).toBe(204);
     const { kvs } = await client.kv.range(prefix('/quorate/queues/q/'));
-    expect(kvs.map(({ name }) => name.split('/').at(-1))).toEqual(['cursor', 'sequence']);
+    const names = kvs.map(({ name }) => name.split('/').at(-1)).filter((name) => name !== 'sequence');
+    expect(names).toEqual(['head', '!this queue needs a newer client']);
   });
 
   test('batches, delays and dead letters work over HTTP and on the command line', async () => {

@@ -2,12 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, connect, op } from '@quorate/client';
-import { QUEUES_PREFIX, Queue } from '@quorate/client/recipes';
+import { type Client, connect } from '@quorate/client';
+import { Queue } from '@quorate/client/recipes';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { median } from '../figures.ts';
 import { processFigures } from '../process-figures.ts';
 import { type Consumer, ctl, http, sdk, type Way } from './callers.ts';
+import { bullJobs, consuming, inTurns, type JobCase, pushing, quorateJobs } from './jobs.ts';
 import { startValkey, type ValkeyServer } from './valkey.ts';
 
 export interface QueueSettings {
@@ -41,13 +42,17 @@ const JOB_INTERVAL_MS = 200;
 const WAYS = { SDK: sdk, HTTP: http, ctl };
 
 export const QUEUE_ROWS: readonly QueueRow[] = [
+  jobRow('push, 1 caller', pushing(1)),
+  jobRow('push, 64 callers', pushing(64)),
+  jobRow('consume, concurrency 1', consuming(5_000, 1, 1)),
+  jobRow('consume, concurrency 50', consuming(20_000, 1, 50)),
+  jobRow('consume 10,000 delayed items, 1 worker', consuming(10_000, 1, 1, 1)),
+  jobRow('consume 10,000 delayed items, 50 workers', consuming(10_000, 50, 1, 1)),
   ...[10, 100].flatMap((count) => [
     drainRow('SDK', count, BATCH),
     drainRow('SDK', count, 1),
     drainRow('HTTP', count, BATCH),
     ...(count === 10 ? [drainRow('ctl', count, BATCH)] : []),
-    drainRow('Valkey', count, BATCH),
-    drainRow('Valkey', count, 1),
   ]),
   ...[10, 1_000].flatMap((count) => [idleRow('SDK', count), idleRow('HTTP', count)]),
   idleRow('ctl', 10),
@@ -84,41 +89,39 @@ export async function measureQueues(rows: readonly QueueRow[], settings: QueueSe
   return lines.join('\n');
 }
 
-function drainRow(way: keyof typeof WAYS | 'Valkey', count: number, limit: number): QueueRow {
+function jobRow(title: string, measureCase: JobCase): QueueRow {
+  async function measure({ server, valkey, seconds }: Bed, key: string): Promise<string> {
+    const products = [(name: string) => quorateJobs(server.endpoint, name)];
+    if (valkey !== null) products.push((name) => bullJobs(valkey.port, name));
+    const [ours, peer] = (await inTurns(measureCase, products, key, seconds)) as [number, number?];
+    const beside = peer === undefined ? '' : `; BullMQ ${whole(peer)}; ${(ours / peer).toFixed(2)}x`;
+    return `${whole(ours)} jobs a second${beside}`;
+  }
+  return { name: `queue: ${title}`, code: null, measure };
+}
+
+function drainRow(way: keyof typeof WAYS, count: number, limit: number): QueueRow {
   const name = `queue: take and ack, ${count} consumers, ${limit === 1 ? 'one at a time' : `batches of ${limit}`}, ${way}`;
   // The rows of one size share a queue, which each of them fills up again.
   const queue = `backlog-${count}`;
   const backlog = count * ITEMS_PER_CONSUMER;
-  async function measure(bed: Bed, stream: string): Promise<string | null> {
-    const { server, valkey } = bed;
-    if (way === 'Valkey' && valkey === null) return null;
-    const open = (): Consumer =>
-      way === 'Valkey' ? valkey!.consumer(stream) : WAYS[way](server.endpoint, queue);
-    // Valkey's batches are fast, and its cost does not depend on the length of the stream.
-    if (way === 'Valkey') await valkey!.fill(stream, limit === 1 ? 50_000 : 300_000, VALUE);
-    else await fill(bed.client, queue, backlog);
-    const consumers = Array.from({ length: count }, open);
+  async function measure(bed: Bed): Promise<string> {
+    const { server } = bed;
+    await fill(new Queue(bed.client, queue), backlog);
+    const consumers = Array.from({ length: count }, () => WAYS[way](server.endpoint, queue));
     const steps = consumers.map((consumer) => async () => (await consumer.takeAndAck(limit, 0)).length);
-    const { perSec, cpuUs } = await repeat(steps, way === 'Valkey' ? valkey!.pid : server.pid, bed);
+    const { perSec, cpuUs } = await repeat(steps, server.pid, bed);
     for (const consumer of consumers) consumer.close();
     return `${whole(perSec)} items a second; server CPU ${whole(cpuUs)} us each`;
   }
   return { name, code: codeOf(`batches of ${limit}`, way), measure };
 }
 
-/** Writes the keys that pushes would, a hundred at a time, until `backlog` items are ready. */
-async function fill(client: Client, name: string, backlog: number): Promise<void> {
-  let missing = backlog - (await new Queue(client, name).stats()).ready;
-  let id = 1e7 * (await client.kv.put(`${QUEUES_PREFIX}${name}/sequence`, '')).header.revision;
-  const put = () => op.put(`${QUEUES_PREFIX}${name}/items/${String(id++).padStart(16, '0')}`, VALUE);
-  const write = async (): Promise<void> => {
-    while (missing > 0) {
-      missing -= 100;
-      const puts = client.kv.txn().do(...Array.from({ length: 100 }, put));
-      await puts.commit();
-    }
-  };
-  await Promise.all(Array.from({ length: 8 }, write));
+/** Pushes until `backlog` items are ready. */
+async function fill(queue: Queue, backlog: number): Promise<void> {
+  const values = Array(1_000).fill(VALUE);
+  for (let { ready } = await queue.stats(); ready < backlog; ready += values.length)
+    await queue.pushMany(values);
 }
 
 function idleRow(way: keyof typeof WAYS, count: number): QueueRow {

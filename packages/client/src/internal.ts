@@ -20,6 +20,9 @@ export {
   type Reading,
 } from './recipes/procedures.ts';
 export { itemToJson } from './recipes/queue/json.ts';
+export type { StepResult } from './recipes/queue/steps/plan.ts';
+export { queueStep } from './recipes/queue/steps/step.ts';
+export { MAX_TAKEN } from './recipes/queue/steps/take.ts';
 export { admit, formatLedger, isValidRate, parseLedger } from './recipes/rate-limit/ledger.ts';
 export {
   checkTarget,

@@ -1,6 +1,8 @@
 /** What a client and its namespaces have in common: keys, leases, watches, and what is built on them. */
+
 import { EMPTY_BYTES } from '@quorate/proto';
 import { type Bytes, concatBytes, toBytes } from './base/bytes.ts';
+import type { Clock } from './base/clock.ts';
 import type { AbortOptions } from './base/options.ts';
 import { printable } from './base/printable.ts';
 import { type KeySelector, toRange } from './base/range.ts';
@@ -39,6 +41,11 @@ export abstract class Namespace implements Keyspace {
   abstract readonly lease: Leases;
   /** @internal */
   abstract readonly rpc: RpcClient;
+
+  /** @internal For the recipes. */
+  get clock(): Clock {
+    return this.rpc.clock;
+  }
 
   /** @internal */
   constructor(keyPrefix: Uint8Array = EMPTY_BYTES) {

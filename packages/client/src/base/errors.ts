@@ -27,6 +27,7 @@ import type { Header } from './response.ts';
  * - `CLOSED`: the client was closed.
  * - `INVALID_ARGUMENT`: refused before anything was sent.
  * - `INVALID_VALUE`: a value does not fit its collection; see `InvalidValueError`.
+ * - `DELIVERY_LOST`: the delivery of a queue's item has ended, so another consumer may have the item.
  * - `LOCK_LOST`: a lock or leadership is no longer held.
  * - `WAIT_TIMED_OUT`: a lock or permit was not free within `waitMs`; the work has not run.
  * - `REVISION_WENT_BACKWARDS`: the cluster has lost revisions that a watch had seen, as in a restore.
@@ -41,6 +42,7 @@ export type LocalCode =
   | 'CLOSED'
   | 'INVALID_ARGUMENT'
   | 'INVALID_VALUE'
+  | 'DELIVERY_LOST'
   | 'LOCK_LOST'
   | 'WAIT_TIMED_OUT'
   | 'REVISION_WENT_BACKWARDS'
@@ -132,6 +134,7 @@ const LOCAL_STATUS: Record<LocalCode, GrpcStatusName> = {
   CLOSED: 'CANCELLED',
   INVALID_ARGUMENT: 'INVALID_ARGUMENT',
   INVALID_VALUE: 'INVALID_ARGUMENT',
+  DELIVERY_LOST: 'ABORTED',
   LOCK_LOST: 'ABORTED',
   WAIT_TIMED_OUT: 'ABORTED',
   REVISION_WENT_BACKWARDS: 'CANCELLED',

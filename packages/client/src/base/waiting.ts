@@ -74,8 +74,9 @@ export async function sleep(
 
 export interface Patience {
   readonly signal?: AbortSignal | undefined;
-  /** From this time of `performance.now()` on, an outage is thrown. Default: never. */
+  /** From this monotonic time of `clock` on, an outage is thrown. Default: never. */
   readonly deadlineMs?: number;
+  readonly clock?: Clock;
   /** Tells the errors that count as an outage. Default: `isOutage`. */
   readonly isPassing?: (error: unknown) => boolean;
 }
@@ -83,15 +84,15 @@ export interface Patience {
 /** Repeats `attempt`, which must be safe to repeat, for as long as it fails because of an outage. */
 export async function throughOutages<T>(
   attempt: () => Promise<T>,
-  { signal, deadlineMs = Number.POSITIVE_INFINITY, isPassing = isOutage }: Patience = {},
+  { signal, deadlineMs = Number.POSITIVE_INFINITY, isPassing = isOutage, clock = systemClock }: Patience = {},
 ): Promise<T> {
   for (let pauseMs: number = defaults.retryPauseMs; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
     try {
       return await attempt();
     } catch (error) {
-      if (!isPassing(error) || !(performance.now() < deadlineMs)) throw error;
+      if (!isPassing(error) || !(clock.monotonicMs() < deadlineMs)) throw error;
     }
     // The jitter keeps the clients of a cluster that returns from calling it all at once.
-    await sleep(pauseMs * (0.5 + Math.random() / 2), signal);
+    await sleep(pauseMs * (0.5 + Math.random() / 2), signal, clock);
   }
 }

@@ -162,7 +162,13 @@ export class Run implements Transaction, Footprint {
     this.write({ key: copyBytes(key), value: null, lifetime: {} });
   }
 
-  /** For `Queue.push`. Like `Txn.do`, it adds an operation, on a key that the function does not use. */
+  /** For a queue. Like `Txn.if`, it adds a condition. If that is false, the function runs again. */
+  if(condition: Comparison): void {
+    this.checkIsRunning();
+    this.conditions.set(`added ${this.conditions.size}`, condition);
+  }
+
+  /** For a queue. Like `Txn.do`, it adds an operation, on a key that the function does not use. */
   do(added: Op): void {
     this.checkIsRunning();
     this.added.push(added);

@@ -1,5 +1,6 @@
 /** What the recipes need from a client, and the helpers they share. */
 import { is, type Rules } from '../base/check-options.ts';
+import { type Clock, systemClock } from '../base/clock.ts';
 import { ClientError, localError } from '../base/errors.ts';
 import type { AbortOptions } from '../base/options.ts';
 import type { KeySelector } from '../base/range.ts';
@@ -21,6 +22,8 @@ export interface RecipeClient {
     /** A member's own client needs none, since its calls open no streams. */
     keepAlive?(id: bigint): KeepAlive;
   };
+  /** Where its time comes from. Default: the system's clock. */
+  readonly clock?: Clock;
   /** That of a namespace. */
   readonly keyPrefix?: Uint8Array;
   /** Clients of one group take turns at a key that they contend for. Default: a group of its own. */
@@ -60,20 +63,27 @@ export const SESSION_RULES: Rules<SessionOptions> = {
 /** A watch on a partitioned member stays silent, so waiters repeat their linearizable read this often. */
 export const RECHECK_MS = 3_000;
 
+/** @internal */
+export function clockOf({ clock }: RecipeClient): Clock {
+  return clock ?? systemClock;
+}
+
 /** The time limit of a loop that alternates between reading and waiting. */
 export class Wait {
   private readonly client: RecipeClient;
   private readonly signal: AbortSignal | undefined;
+  private readonly clock: Clock;
   private readonly deadlineMs: number;
 
   constructor(client: RecipeClient, { waitMs = Number.POSITIVE_INFINITY, signal }: WaitOptions) {
     this.client = client;
     this.signal = signal;
-    this.deadlineMs = performance.now() + waitMs;
+    this.clock = clockOf(client);
+    this.deadlineMs = this.clock.monotonicMs() + waitMs;
   }
 
   get isOver(): boolean {
-    return !(performance.now() < this.deadlineMs);
+    return !(this.clock.monotonicMs() < this.deadlineMs);
   }
 
   /** Repeats `step`, which must be safe to repeat, until an outage or the time is over. */
@@ -81,6 +91,7 @@ export class Wait {
     return throughOutages(step, {
       signal: this.signal,
       deadlineMs: this.client.isLocal ? 0 : this.deadlineMs,
+      clock: this.clock,
     });
   }
 
@@ -91,7 +102,7 @@ export class Wait {
 
   /** Resolves when it is time to read again, which is after `recheckMs` at the latest. */
   async forChange(selector: KeySelector, revision: number, recheckMs = RECHECK_MS): Promise<void> {
-    const waitMs = Math.max(0, Math.min(recheckMs, this.deadlineMs - performance.now()));
+    const waitMs = Math.max(0, Math.min(recheckMs, this.deadlineMs - this.clock.monotonicMs()));
     await this.client.waitForChange(selector, revision, waitMs, this.signal).catch((error: unknown) => {
       if (!isHistoryLost(error)) throw error;
     });

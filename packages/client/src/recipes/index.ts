@@ -8,11 +8,18 @@ export { type HealthCheck, hostPort, type Instance, type Registration } from './
 export { type CreatedKey, createKey, createSequentialKey, listSequentialKeys } from './keys.ts';
 export type { InstanceFilter, Listing } from './listing.ts';
 export { listPermits, type PermitStatus } from './permits.ts';
-export type { ConsumeOptions, Job } from './queue/consume.ts';
+export type { AckOptions, ConsumeOptions, Job } from './queue/consume.ts';
 export type { DeadLetter, DeadLetterOptions } from './queue/dead-letters.ts';
 export { QUEUES_PREFIX } from './queue/keys.ts';
-export { type DelayOptions, type PushOptions, Queue, type QueueStats } from './queue/queue.ts';
-export type { Delivery, TakeOptions } from './queue/take.ts';
+export {
+  type DelayOptions,
+  type Delivery,
+  type PushManyOptions,
+  type PushOptions,
+  Queue,
+  type QueueStats,
+  type TakeOptions,
+} from './queue/queue.ts';
 export { listRateLimiters, type RateLimiterStatus } from './rate-limit/rate-limiter.ts';
 export { listSchedules, readSchedule, type ScheduleStatus } from './schedule/progress.ts';
 export { SERVICES_PREFIX } from './service-records.ts';

@@ -5,11 +5,12 @@
  * The line decides who goes next, and no more. Nothing is lost if two waiters both think that they are first.
  */
 import { toBytes } from '../base/bytes.ts';
+import type { Timer } from '../base/clock.ts';
 import { between, type KeySelector, keyAfter, prefix } from '../base/range.ts';
 import type { TxnResult } from '../base/response.ts';
 import { compare, type Op, op } from '../kv/txn.ts';
 import type { KeepAlive } from '../lease/keep-alive.ts';
-import { countRead, discard, keysRead, type RecipeClient, renew } from './client.ts';
+import { clockOf, countRead, discard, keysRead, type RecipeClient, renew } from './client.ts';
 
 export interface Standing {
   /** How many are ahead. A caller that is not in line comes after all who are. */
@@ -28,7 +29,7 @@ export class Line {
   private readonly ttlSec: number;
   private ticket = '';
   private lease = 0n;
-  private renewal: ReturnType<typeof setInterval> | undefined;
+  private renewal: Timer | undefined;
   private keepAlive: KeepAlive | undefined;
 
   /** @param ttlSec how long a waiter that has died keeps its place */
@@ -75,7 +76,7 @@ export class Line {
       this.lease = (await client.lease.grant(this.ttlSec)).id;
       this.place = `${this.ticket}-${this.lease}`;
       this.keepAlive?.stop();
-      this.renewal ??= setInterval(() => this.keepPlace(), (1000 * this.ttlSec) / 3);
+      if (this.renewal === undefined) this.renewLater();
     }
     await client.kv.put(this.key, '', { lease: this.lease });
   }
@@ -97,9 +98,16 @@ export class Line {
 
   /** It never fails, because the key expires by itself. */
   async leave(): Promise<void> {
-    clearInterval(this.renewal);
+    this.renewal?.cancel();
     this.keepAlive?.stop();
     if (this.lease !== 0n) await discard(this.client, this.lease);
+  }
+
+  private renewLater(): void {
+    this.renewal = clockOf(this.client).setTimer((1000 * this.ttlSec) / 3, () => {
+      this.renewLater();
+      this.keepPlace();
+    });
   }
 
   /** A stream that stays open costs the server less than one for each renewal. Short waits need neither. */

@@ -58,7 +58,7 @@ export type Procedure<Result = ProcedureResult> = Reading<ProcedureDecision<Resu
 
 /** An ack deletes three keys of each item, and these must fit in etcd's 128 operations of a transaction. */
 export const MAX_QUEUE_BATCH = 40;
-export const QUEUE_ITEM_ID: RegExp = /^\d{16}$/;
+const QUEUE_ITEM_ID = /^\d{16}$/;
 
 const ITEMS = 'items/';
 const CLAIMS = 'claims/';
@@ -87,8 +87,9 @@ function* addToCounter({ delta }: CounterAdd): Procedure {
 }
 
 /**
- * Claims the oldest unclaimed items, after leaving one for each waiter that is ahead in the line. The keys
- * are described in `queue/keys.ts`.
+ * Claims the oldest unclaimed items, after leaving one for each waiter that is ahead in the line. Only
+ * clients of an earlier release ask for this and for `ackItems`. `queue/steps/migrate.ts` describes their
+ * keys.
  */
 function* claimItems({ limit, lease, place }: QueueClaim): Procedure {
   const [cursor, waiters] = yield [
@@ -100,6 +101,7 @@ function* claimItems({ limit, lease, place }: QueueClaim): Procedure {
   const chosen = free.slice(ahead);
   const ids = chosen.map(({ name }) => name.slice(ITEMS.length));
   if (ids.length === 0) return nothing({});
+  if (ids[0]!.startsWith('!')) return nothing({ refusal: 'has a new layout, and needs a newer client' });
   if (!ids.every((id) => QUEUE_ITEM_ID.test(id)))
     return nothing({ refusal: `holds a key under ${ITEMS} that is not a queue item` });
   const last = ids.at(-1)!;

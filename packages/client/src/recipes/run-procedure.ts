@@ -1,7 +1,7 @@
 /** Runs a procedure of `procedures.ts`: on a member if it can, and otherwise here, with a transaction. */
 
-import type { RunRequest, RunResponse } from '@quorate/proto';
-import { toBytes } from '../base/bytes.ts';
+import type { Init, RunRequest, RunResponse } from '@quorate/proto';
+import { type Bytes, concatBytes, toBytes } from '../base/bytes.ts';
 import { localError } from '../base/errors.ts';
 import type { AbortOptions, CallOptions } from '../base/options.ts';
 import { between } from '../base/range.ts';
@@ -11,15 +11,15 @@ import { type Comparison, compare, type Op, op } from '../kv/txn.ts';
 import { callRun } from '../rpc/run-on-member.ts';
 import { countRead, keysRead, type RecipeClient } from './client.ts';
 import {
-  type Procedure,
   type ProcedureDecision,
   type ProcedureFound,
   type ProcedureRead,
   type ProcedureResult,
   procedureOf,
+  type Reading,
 } from './procedures.ts';
 
-export interface ProcedureCall extends Partial<Omit<RunRequest, 'key'>> {
+export interface ProcedureCall extends Partial<Omit<RunRequest, 'key' | 'queue'>> {
   readonly key: string;
 }
 
@@ -45,7 +45,7 @@ export async function runOnMember(
 /** Like `runOnMember`, with the response as it came. */
 export async function askMember(
   client: RecipeClient,
-  call: ProcedureCall,
+  call: ProcedureCall & Pick<Init<RunRequest>, 'queue'>,
   options: CallOptions = {},
 ): Promise<RunResponse | null> {
   const response = await callRun(client.kv.rpc, { ...call, key: toBytes(call.key) }, options);
@@ -80,12 +80,12 @@ export async function runInClient(
 }
 
 /** Makes the reads of a procedure. @returns null if a compaction has taken their revision away */
-export async function decideInClient<Result>(
+export async function decideInClient<Decision>(
   kv: Kv,
   key: string,
-  procedure: Procedure<Result>,
+  procedure: Reading<Decision>,
   { signal }: AbortOptions,
-): Promise<(ProcedureDecision<Result> & { readonly revision: number }) | null> {
+): Promise<(Decision & { readonly revision: number }) | null> {
   let revision = 0;
   const find = async (reads: readonly ProcedureRead[]): Promise<ProcedureFound[]> => {
     if (reads.length > MAX_READS)
@@ -124,13 +124,14 @@ export async function decideInClient<Result>(
 }
 
 export function asTransaction(
-  key: string,
+  key: Bytes,
   { unchanged, writes }: ProcedureDecision<unknown>,
 ): { conditions: Comparison[]; ops: Op[] } {
+  const whole = (name: string): Uint8Array => concatBytes(toBytes(key), toBytes(name));
   return {
-    conditions: unchanged.map(([name, modRevision]) => compare.modRevision(key + name, '=', modRevision)),
+    conditions: unchanged.map(([name, modRevision]) => compare.modRevision(whole(name), '=', modRevision)),
     ops: writes.map(([name, value, lease = 0n]) =>
-      value === null ? op.delete(key + name) : op.put(key + name, value, { lease }),
+      value === null ? op.delete(whole(name)) : op.put(whole(name), value, { lease }),
     ),
   };
 }

@@ -108,7 +108,10 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     command('queue discard', '<name> <id>...', 'Deletes dead letters'),
     command('queue extend', '<name> <receipt>', 'Restarts the TTL of a delivery'),
     command('queue list', '', 'Lists the queues with their counts'),
-    command('queue push', '<name> [value]', 'Appends an item; without a value, all of standard input', delay),
+    command('queue push', '<name> [value]', 'Appends an item; without a value, all of standard input', {
+      ...delay,
+      id: { type: 'string', default: '', help: 'an id of your own; a second push with it has no effect' },
+    }),
     command('queue release', '<name> <receipt>', 'Returns a delivered item to the queue', delay),
     command('queue revive', '<name> <id>...', 'Puts dead letters back into the queue'),
     command('queue stats', '<name>', 'Counts items and waiting consumers'),

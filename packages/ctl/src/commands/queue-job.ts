@@ -15,7 +15,6 @@ export async function runJob(
   { io }: Context,
   [program = '', ...args]: readonly string[],
   { id, value, attempt, token, signal }: Job,
-  interrupted: AbortSignal,
 ): Promise<void> {
   const env = {
     ...io.env,
@@ -26,7 +25,7 @@ export async function runJob(
   const output = io.inheritStdio ? 'inherit' : 'pipe';
   const child = await startProgram(program, args, { env, stdio: ['pipe', output, output] });
   if (typeof child === 'string') throw new NotStartedError(child);
-  signal.addEventListener('abort', () => interrupted.aborted || child.kill('SIGTERM'));
+  signal.addEventListener('abort', () => child.kill('SIGTERM'));
   // The program need not read its input.
   child.stdin!.on('error', () => {}).end(value);
   child.stdout?.on('data', (bytes: Buffer) => io.stdout(bytes));

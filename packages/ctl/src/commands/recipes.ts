@@ -136,7 +136,10 @@ export const actions = {
     // A command that failed earlier in a pipe must not leave an empty job.
     if (word === undefined && value.length === 0)
       throw badArgs('queue push needs a value, or input from stdin');
-    const id = await queue.push(value, { delayMs: flags.durationMs('delay') });
+    const id = await queue.push(value, {
+      delayMs: flags.durationMs('delay'),
+      id: flags.has('id') ? flags.string('id') : undefined,
+    });
     print({ id }, [id]);
   },
   async 'queue take'({ client, flags, catchSignals, print }, name) {
@@ -164,7 +167,7 @@ export const actions = {
     const unrunnable = new AbortController();
     const signal = AbortSignal.any([catchSignals(), unrunnable.signal]);
     const handler = (job: Job): Promise<void> =>
-      runJob(context, command, job, signal).catch((error: unknown) => {
+      runJob(context, command, job).catch((error: unknown) => {
         // A misspelt command would otherwise turn the whole queue into dead letters.
         if (error instanceof NotStartedError) unrunnable.abort(error);
         throw error;
@@ -174,6 +177,7 @@ export const actions = {
       maxAttempts: Number(flags.int('max-attempts')),
       backoff: flags.has('backoff') ? flags.durationMs('backoff') : undefined,
       ttlSec: Number(flags.int('ttl')),
+      graceMs: Number.POSITIVE_INFINITY,
       onError: (error, { id, attempt }) =>
         context.io.stderr(`Warning: item ${id}, attempt ${attempt}: ${(error as Error).message}\n`),
       signal,

@@ -28,6 +28,7 @@ import { ALARM } from './alarms.ts';
 import { COMPACT, DELETE_RANGE, PUT, TXN } from './kv-operations.ts';
 import { MOVE } from './move.ts';
 import { PROCEDURE } from './procedure.ts';
+import { QUEUE } from './queue.ts';
 import type { Outcome } from './results.ts';
 import { REVISION_JUMP } from './revision-jump.ts';
 import type { OperationState } from './state.ts';
@@ -42,6 +43,7 @@ const TABLE = [
   TXN,
   COMPACT,
   PROCEDURE,
+  QUEUE,
   LEASE_GRANT,
   LEASE_REVOKE,
   LEASE_EXPIRE,

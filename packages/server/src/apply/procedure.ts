@@ -31,6 +31,7 @@ export interface State {
   readonly members: Pick<Members, 'hasFeature'>;
 }
 
+const NOTHING: ProcedureFound = { count: 0, records: [] };
 /** So many deliveries of an item pass while the store is full, so that consumers can empty a full queue. */
 const FREE_DELIVERIES = 3;
 
@@ -86,7 +87,10 @@ export function* decide<Decision>(
   let step = procedure.next();
   while (!step.done) {
     const found: ProcedureFound[] = [];
-    for (const each of step.value) found.push(yield* find(transaction, root, each));
+    for (const each of step.value)
+      found.push(
+        each.end === undefined ? findKey(transaction, root, each) : yield* findRange(transaction, root, each),
+      );
     step = procedure.next(found);
   }
   return step.value;
@@ -114,35 +118,45 @@ export function accessOfProcedure({ key, add, claim, put, grant, rate }: RunRequ
   return claim === undefined ? access : [...access, { kind: 'write-lease', id: claim.lease }];
 }
 
-function* find(
+function findKey(
+  transaction: WriteTransaction,
+  root: Uint8Array,
+  { name, wants }: ProcedureRead,
+): ProcedureFound {
+  const record = transaction.get(keyOf(root, name));
+  // The record would have to be loaded to tell its key.
+  return record === null ? NOTHING : { count: 1, records: [toRecord(name, record, wants)] };
+}
+
+function* findRange(
   transaction: WriteTransaction,
   root: Uint8Array,
   { name, end, limit = 0, wants }: ProcedureRead,
 ): Steps<ProcedureFound> {
-  const key = keyOf(root, name);
-  const toRecord = (record: KeyRecord): ProcedureRecord => ({
-    // The record of a single key would have to be loaded to tell its key.
-    name: end === undefined ? name : keyText(record.key).slice(root.length),
+  const { count, records } = yield* transaction.rangeInSteps({
+    key: keyOf(root, name),
+    end: keyOf(root, end!),
+    revision: 0,
+    limit,
+    countOnly: wants === 'count',
+    keysOnly: wants === 'keys',
+  });
+  return {
+    count,
+    records: records.map((record) => toRecord(keyText(record.key).slice(root.length), record, wants)),
+  };
+}
+
+function toRecord(name: string, record: KeyRecord, wants: ProcedureRead['wants']): ProcedureRecord {
+  return {
+    name,
     text: wants === 'values' ? keyText(record.value) : '',
     // A record lends its bytes only until the transaction yields.
     value: wants === 'values' ? new Uint8Array(record.value) : EMPTY_BYTES,
     version: record.version,
     modRevision: record.modRevision,
     lease: record.lease,
-  });
-  if (end === undefined) {
-    const record = transaction.get(key);
-    return record === null ? { count: 0, records: [] } : { count: 1, records: [toRecord(record)] };
-  }
-  const { count, records } = yield* transaction.rangeInSteps({
-    key,
-    end: keyOf(root, end),
-    revision: 0,
-    limit,
-    countOnly: wants === 'count',
-    keysOnly: wants === 'keys',
-  });
-  return { count, records: records.map(toRecord) };
+  };
 }
 
 export function keyOf(root: Uint8Array, name: string): Uint8Array {

@@ -4,6 +4,7 @@ import type { ProcedureResult } from '@quorate/client/internal';
 import type { KeyRecord, RangePage, Selection } from '@quorate/mvcc';
 import type { LoginOutcome } from '../auth/operations.ts';
 import type { LeaseGrantOutcome } from '../lease/operations.ts';
+import type { QueueOutcome } from './queue.ts';
 import type { V2Outcome } from './v2/operations.ts';
 
 /** Filtered, sorted and limited. `revision` is the store's, for the header. */
@@ -66,6 +67,7 @@ export type Outcome =
   | DeleteRangeOutcome
   | TxnOutcome
   | ProcedureOutcome
+  | QueueOutcome
   | CompactOutcome
   | LeaseGrantOutcome
   | AlarmOutcome

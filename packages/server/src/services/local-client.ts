@@ -76,6 +76,10 @@ export class LocalClient implements RecipeClient {
     this.#options = options;
   }
 
+  get clock(): Env {
+    return this.#options.env;
+  }
+
   /** Each HTTP request has a client of its own, so those of one member form a group. */
   get group(): object {
     return this.#options.handlers;

@@ -1,5 +1,5 @@
 /** Whatever makes the store grow is refused in the end, or is bounded by what it frees. */
-import { RunRequest } from '@quorate/proto';
+import { type Init, QueueStep, RunRequest } from '@quorate/proto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Operation } from '../../src/apply/operations.ts';
@@ -43,6 +43,39 @@ const tenantOperation = fc.oneof(
   ),
 );
 
+const step = (request: Init<QueueStep>): Operation => ({
+  kind: 'queue',
+  root: bytes('new/'),
+  step: QueueStep.decode(QueueStep.encode({ nowMs: 10, ...request })),
+});
+
+/** Ends every delivery of the queue. Its tokens depend on the state. */
+const settleAll = (fate: number, dueMs: number, isUnattempted: boolean) => (state: AppliedState) => {
+  const transaction = state.store.begin(state.store.appliedIndex + 1, 1);
+  const { records } = transaction.range({
+    key: bytes('new/claims/'),
+    end: bytes('new/claims0'),
+    revision: 0,
+    limit: 0,
+  });
+  const settlements = records.map(({ key, modRevision: token }) => {
+    const position = Buffer.from(key).toString().slice('new/claims/'.length);
+    return { position, token, fate, dueMs, isUnattempted };
+  });
+  transaction.abort();
+  return step({ settlements });
+};
+
+const queueTake = step({ take: { limit: 2, lease: 9n } });
+const queuePush = step({ pushes: [{ id: 'a' }, {}, { dueMs: 5 }] });
+const queueOperation = fc.oneof(
+  fc.constantFrom(queueTake, step({ take: { limit: 1, ttlSec: 5 } }), queuePush, grant(9n), {
+    kind: 'lease-revoke',
+    id: 9n,
+  } as const),
+  fc.tuple(fc.constantFrom(0, 1, 2), fc.constantFrom(0, 5), fc.boolean()).map((all) => settleAll(...all)),
+);
+
 const FULL: Record<string, Operation> = {
   database: { kind: 'alarm', action: 1, memberId: 1n, alarm: 1 },
   prefix: { kind: 'quota-set', prefix: NONE, maxKeys: 0, maxBytes: 0, maxTotalBytes: 1 },
@@ -51,22 +84,33 @@ const FULL: Record<string, Operation> = {
 function withItem(): AppliedState {
   const state = appliedState();
   state.apply({ kind: 'cluster-version', version: withLevel('3.7.0', FEATURE_LEVEL) });
-  for (const operation of [grant(9n), put(`q/items/${ITEM}`)]) state.apply(operation);
+  for (const operation of [grant(9n), put(`q/items/${ITEM}`), queuePush]) state.apply(operation);
   return state;
 }
 
 test.each(Object.keys(FULL))('no loop of operations writes for ever to a full %s', async (full) => {
-  const loops = fc.array(tenantOperation, { minLength: 1, maxLength: 6 });
+  const loops = fc.oneof(
+    ...[tenantOperation, queueOperation].map((each) =>
+      fc.array<Operation | ((state: AppliedState) => Operation)>(each, { minLength: 1, maxLength: 6 }),
+    ),
+  );
   const property = fc.property(fc.array(tenantOperation, { maxLength: 8 }), loops, (before, loop) => {
     const state = withItem();
     for (const operation of [...before, FULL[full]!]) state.apply(operation);
     const repeat = (times: number) => {
-      for (let round = 0; round < times; round++) for (const operation of loop) state.apply(operation);
+      for (let round = 0; round < times; round++)
+        for (const each of loop) state.apply(typeof each === 'function' ? each(state) : each);
       return state.store.revision;
     };
     expect(repeat(20)).toBe(repeat(3));
   });
-  await fc.assert(property, { numRuns: 150, examples: [[[], [claim, release]]] });
+  await fc.assert(property, {
+    numRuns: 150,
+    examples: [
+      [[], [claim, release]],
+      [[], [queueTake, settleAll(1, 5, true)]],
+    ],
+  });
 });
 
 test('a loop of claims and releases is stopped by the quota of its prefix', () => {

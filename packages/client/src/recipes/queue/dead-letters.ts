@@ -4,13 +4,13 @@
 
 import * as v from 'valibot';
 import { checkOptions, is } from '../../base/check-options.ts';
+import { localError } from '../../base/errors.ts';
 import { printable } from '../../base/printable.ts';
 import { between, prefix } from '../../base/range.ts';
-import { compare, type Op, op } from '../../kv/txn.ts';
-import type { RecipeClient } from '../client.ts';
-import { QUEUE_ITEM_ID } from '../procedures.ts';
+import { compare, op } from '../../kv/txn.ts';
 import { parseRecord, validate } from '../validation.ts';
-import type { QueueKeys } from './keys.ts';
+import { besides, isOwnId, POSITION } from './keys.ts';
+import type { StepRunner } from './run-step.ts';
 
 export interface DeadLetter {
   readonly id: string;
@@ -30,60 +30,80 @@ export interface DeadLetterOptions {
   readonly limit?: number | undefined;
 }
 
-const MAX_REASON_LENGTH = 1_000;
-const Id = v.pipe(v.string(), v.regex(QUEUE_ITEM_ID, 'the id of an item has 16 digits'));
+const Id = v.pipe(
+  v.string(),
+  v.check((id) => POSITION.test(id) || isOwnId(id), 'expected the id of an item'),
+);
 const Page = v.object({
   after: v.optional(Id),
   limit: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(1_000)), 100),
 });
-const Reason = v.object({ attempts: v.number(), reason: v.string(), buriedAt: v.string() });
-const NO_REASON = { attempts: 0, reason: '', buriedAt: '' };
+const Reason = v.object({
+  attempts: v.number(),
+  reason: v.string(),
+  buriedAt: v.string(),
+  id: v.optional(v.string()),
+});
+const NO_REASON: v.InferOutput<typeof Reason> = { attempts: 0, reason: '', buriedAt: '' };
 
-/** The writes that make a dead letter, for the transaction that deletes the item. */
-export function burial(keys: QueueKeys, letter: Omit<DeadLetter, 'buriedAt'>): Op[] {
-  const { id, value, attempts } = letter;
-  const reason = letter.reason.slice(0, MAX_REASON_LENGTH).toWellFormed();
-  const record = JSON.stringify({ attempts, reason, buriedAt: new Date().toISOString() });
-  return [op.put(keys.of('dead', id), value), op.put(keys.of('reasons', id), record)];
-}
-
-export async function listDeadLetters(
-  { kv }: RecipeClient,
-  keys: QueueKeys,
-  options: DeadLetterOptions,
-): Promise<DeadLetter[]> {
+export async function listDeadLetters(steps: StepRunner, options: DeadLetterOptions): Promise<DeadLetter[]> {
+  const {
+    client: { kv },
+    root,
+  } = steps;
   const { after, limit } = validate(Page, checkOptions(options, { after: is.string, limit: is.number }));
-  const from = after === undefined ? '' : `${after}\0`;
-  const page = (folder: 'dead' | 'reasons') => between(keys.of(folder, from), prefix(keys.of(folder)).end);
-  const { kvs, header } = await kv.range(page('dead'), { limit });
+  const last = after === undefined ? '' : await positionOf(steps, after);
+  if (last === null) throw localError('INVALID_ARGUMENT', 'after: the queue knows no item with this id');
+  const page = (folder: string) => between(`${root}${folder}${last}\0`, prefix(root + folder).end);
+  const { kvs, header } = await kv.range(page('dead/'), { limit });
   if (kvs.length === 0) return [];
-  const records = await kv.range(page('reasons'), { limit, revision: header.revision });
+  const records = await kv.range(page('reasons/'), { limit, revision: header.revision });
   const reasons = new Map(records.kvs.map((record) => [record.name, record]));
   return kvs.map(({ name, value }) => {
-    const id = name.slice(keys.of('dead').length);
-    return printable({
-      id,
-      value,
-      ...(parseRecord(Reason, reasons.get(keys.of('reasons', id))) ?? NO_REASON),
-    });
+    const position = name.slice(`${root}dead/`.length);
+    const { id = position, ...details } =
+      parseRecord(Reason, reasons.get(`${root}reasons/${position}`)) ?? NO_REASON;
+    return printable({ id, value, ...details });
   });
 }
 
 /** @returns false if there is no such dead letter */
 export async function removeDeadLetter(
-  { kv }: RecipeClient,
-  keys: QueueKeys,
+  steps: StepRunner,
   id: string,
   fate: 'revive' | 'discard',
 ): Promise<boolean> {
-  const dead = keys.of('dead', validate(Id, id));
-  const found = await kv.get(dead, { keysOnly: fate === 'discard' });
-  if (found === null) return false;
-  const { succeeded } = await kv
+  const {
+    client: { kv },
+    root,
+  } = steps;
+  const buriedAs = await positionOf(steps, validate(Id, id));
+  const dead = `${root}dead/${buriedAs}`;
+  const found = buriedAs === null ? null : await kv.get(dead, { keysOnly: fate === 'discard' });
+  if (buriedAs === null || found === null) return false;
+  const reason = `${root}reasons/${buriedAs}`;
+  const ownId = isOwnId(id) ? id : parseRecord(Reason, (await kv.get(reason)) ?? undefined)?.id;
+  const txn = kv
     .txn()
     .if(compare.modRevision(dead, '=', found.modRevision))
-    .do(op.delete(dead), op.delete(keys.of('reasons', id)))
-    .do(...(fate === 'revive' ? [op.put(keys.of('items', id), found.value)] : []))
-    .commit();
-  return succeeded;
+    .do(op.delete(dead), op.delete(reason));
+  if (fate === 'revive') {
+    let position = buriedAs;
+    // After an import, another item can have that position.
+    while ((await kv.count(`${root}jobs/${position}`)) > 0) position = besides(position);
+    txn.if(compare.version(`${root}jobs/${position}`, '=', 0));
+    txn.do(op.put(`${root}jobs/${position}`, found.value), op.put(`${root}ready/${position}`, ''));
+    if (ownId !== undefined)
+      txn.do(
+        op.put(`${root}ids/${ownId}`, position),
+        op.put(`${root}notes/${position}`, JSON.stringify({ id: ownId })),
+      );
+  } else if (ownId !== undefined) txn.do(op.delete(`${root}ids/${ownId}`));
+  return (await txn.commit()).succeeded;
+}
+
+/** @returns null if no item has this id */
+async function positionOf({ client, root }: StepRunner, id: string): Promise<string | null> {
+  if (!isOwnId(id)) return id;
+  return (await client.kv.get(`${root}ids/${id}`))?.text.split(' ')[0] ?? null;
 }

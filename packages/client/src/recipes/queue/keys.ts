@@ -1,19 +1,27 @@
 /**
- * The keys of a queue, below `/quorate/queues/NAME/`:
+ * The keys of a queue, below `/quorate/queues/NAME/`. An item is known by its *position*, which sorts as the
+ * pushes came. Times are milliseconds since 1970.
  *
- *     sequence         written once per push; the revision of that write is the item's id
- *     items/ID         the value of an item that is ready or delivered
- *     claims/ID        exists while the item is delivered, attached to the lease of that take
- *     attempts/ID      its version counts the deliveries
- *     cursor           the id that was claimed last; it only shortens the search for the next
- *     delayed/TIME-ID  the value of an item that is not due before that time, in ms since 1970
- *     dead/ID          the value of a dead letter
- *     reasons/ID       why and when it became one, as JSON
- *     waiters/PLACE    one per waiting consumer; see `../line.ts`
+ *     head                  the cursor, and the offset that is added to a revision to give a position
+ *     jobs/POSITION         the item's value, which stays here until it is acknowledged or buried
+ *     claims/POSITION       exists while the item is delivered, attached to the consumer's lease
+ *     ready/POSITION        marks an item that can be delivered although the cursor may have passed it
+ *     resting/POSITION      marks an item that is delayed
+ *     due/TIME-POSITION     orders those by the time at which they become ready
+ *     notes/POSITION        a `Note`, as JSON; most items never have one
+ *     dead/POSITION         the value of a dead letter
+ *     reasons/POSITION      why and when it became one, as JSON
+ *     ids/ID                the position of the item that was pushed with this id, and when it is forgotten
+ *     forget/TIME-POSITION  the id of an item that is done, and is remembered until that time
+ *     waiters/PLACE         one for each waiting consumer; see `../line.ts`
+ *     sequence              written by a push that no member runs, to get a revision of its own
  *
- * An item's value is under exactly one of `items/`, `delayed/` and `dead/`, and moves in one transaction. A
- * delivery does not move it, so redelivery is just the expiry of a claim. `procedures.ts` has the procedure
- * that writes the claims.
+ * The cursor is the last position that a take has passed. So an item that succeeds at once needs only its
+ * value and its claim. Invariant: an item that the cursor has passed has exactly one key under `claims/`,
+ * `ready/` or `resting/`, unless it is *lost*, which means that its claim has ended with its consumer's
+ * lease.
+ *
+ * `steps/` has everything that changes these keys. `steps/migrate.ts` has those of earlier releases.
  */
 import { Name } from '../schemas.ts';
 import { validate } from '../validation.ts';
@@ -21,22 +29,24 @@ import { validate } from '../validation.ts';
 /** Each queue has a folder of keys below this prefix. */
 export const QUEUES_PREFIX = '/quorate/queues/';
 
-type Folder = 'items' | 'claims' | 'attempts' | 'delayed' | 'dead' | 'reasons' | 'waiters';
+/** Sixteen digits, with a fraction for all but the first of the items that one write has pushed. */
+export const POSITION: RegExp = /^\d{16}(\.\d{3,20})?$/;
 
-/** Ids and times have one length, so that their keys sort as the numbers do. */
-export function padded(number: number): string {
+export function rootOf(name: string): string {
+  return `${QUEUES_PREFIX}${validate(Name, name)}/`;
+}
+
+/** Positions and times have one length, so that their keys sort as the numbers do. */
+export function padded(number: number | bigint): string {
   return String(number).padStart(16, '0');
 }
 
-export class QueueKeys {
-  readonly root: string;
+/** A position that sorts right after this one, and that no push gives. */
+export function besides(position: string): string {
+  return position.includes('.') ? `${position}1` : `${position}.0001`;
+}
 
-  constructor(name: string) {
-    this.root = `${QUEUES_PREFIX}${validate(Name, name)}/`;
-  }
-
-  /** Without a name, the prefix of the folder. */
-  of(folder: Folder, name = ''): string {
-    return `${this.root}${folder}/${name}`;
-  }
+/** Whether a caller may give an item this id. One that could be a position would be ambiguous. */
+export function isOwnId(id: string): boolean {
+  return id.length > 0 && id.length <= 256 && id.isWellFormed() && !/^0\d{15}(\.\d+)?$/.test(id);
 }

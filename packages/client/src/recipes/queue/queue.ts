@@ -1,29 +1,40 @@
-/** A fair work queue with at-least-once delivery. Read `keys.ts` first, and then `take.ts`. */
-
-import { type Bytes, concatBytes, copyBytes, toBytes } from '../../base/bytes.ts';
+/** A fair work queue with at-least-once delivery. Read `keys.ts` first, and then `steps/step.ts`. */
+import { QueueSettlement_Fate as Fate } from '@quorate/proto';
+import { type Bytes, copyBytes } from '../../base/bytes.ts';
 import { checkOptions, is } from '../../base/check-options.ts';
 import { localError } from '../../base/errors.ts';
 import { CALL_RULES, type CallOptions } from '../../base/options.ts';
+import { printable } from '../../base/printable.ts';
 import { prefix } from '../../base/range.ts';
-import type { KeyValue } from '../../base/response.ts';
 import type { Transaction } from '../../data/transact.ts';
-import { absolute } from '../../kv/key-prefix.ts';
-import { compare, type Op, op, type Txn } from '../../kv/txn.ts';
-import { countRead, discard, keysRead, type RecipeClient, renew } from '../client.ts';
-import { MAX_QUEUE_BATCH } from '../procedures.ts';
-import { runInClient, runOnMember } from '../run-procedure.ts';
-import { type ConsumeOptions, consume, type Job } from './consume.ts';
+import { type CollectionOptions, FORMAT_RULES, ValueFormat } from '../../data/value-format.ts';
+import { op, type Txn } from '../../kv/txn.ts';
+import { countRead, discard, type RecipeClient, renew, WAIT_RULES, type WaitOptions } from '../client.ts';
+import { TtlSec } from '../schemas.ts';
+import { validate } from '../validation.ts';
 import {
-  burial,
+  type AckOptions,
+  type ConsumeOptions,
+  checkDelay,
+  DEFAULT_TTL_SEC,
+  type Job,
+  settingsOf,
+} from './consume.ts';
+import { countOps, countsOf } from './counts.ts';
+import {
   type DeadLetter,
   type DeadLetterOptions,
   listDeadLetters,
   removeDeadLetter,
 } from './dead-letters.ts';
-import { checkDelay, delayedKey, dueRange } from './delays.ts';
-import { padded, QueueKeys } from './keys.ts';
-import { parseReceipt, type Receipt } from './receipts.ts';
-import { type Delivery, Take, type TakeOptions } from './take.ts';
+import { isOwnId, rootOf } from './keys.ts';
+import { PushBatcher } from './push-batcher.ts';
+import { formatReceipt, parseReceipt, type Receipt } from './receipts.ts';
+import { burial, type Verdict } from './run-job.ts';
+import { type Claimed, type OpenTransaction, StepRunner } from './run-step.ts';
+import { MAX_PUSHES } from './steps/push.ts';
+import { take } from './take.ts';
+import { Worker } from './worker.ts';
 
 export interface DelayOptions {
   /**
@@ -34,10 +45,30 @@ export interface DelayOptions {
 
 export interface PushOptions extends DelayOptions, CallOptions {
   /**
+   * An id of your own, of up to 256 characters. The push has no effect if the queue has an item with this id,
+   * or had one within the last hour. So it can be repeated after an error.
+   */
+  readonly id?: string | undefined;
+  /**
    * Makes the item a write of this transaction, so that it exists only if that commits. It is the argument of
    * a function of `transact`, or a `kv.txn()` that has not been sent, whose `do` branch gets the write.
    */
   readonly transaction?: Transaction | Txn | undefined;
+}
+
+export interface PushManyOptions extends Omit<PushOptions, 'id'> {
+  /** One for each value. See `PushOptions.id`. */
+  readonly ids?: readonly string[] | undefined;
+}
+
+export interface TakeOptions extends WaitOptions {
+  /** The time to acknowledge or extend the delivery before the item is delivered again. Default 30. */
+  readonly ttlSec?: number | undefined;
+}
+
+export interface Delivery<Value = Uint8Array> extends Pick<Job<Value>, 'id' | 'value' | 'attempt' | 'token'> {
+  /** Identifies this delivery to `ack`, `release`, `bury` and `extend`. */
+  readonly receipt: string;
 }
 
 export interface QueueStats {
@@ -50,40 +81,50 @@ export interface QueueStats {
   readonly dead: number;
 }
 
-const PUSH_RULES = {
-  delayMs: is.number,
+/** So many always fit into one of etcd's transactions. */
+const MAX_TAKEN_BY_HAND = 40;
+const TRANSACTION_RULES = {
   transaction: {
     expected: 'a transaction',
     accepts: (value: unknown) => typeof (value as Txn | null)?.do === 'function',
   },
-  ...CALL_RULES,
 };
+const PUSH_RULES = { id: is.string, delayMs: is.number, ...TRANSACTION_RULES, ...CALL_RULES };
+const PUSH_MANY_RULES = { ids: is.strings, delayMs: is.number, ...TRANSACTION_RULES, ...CALL_RULES };
 
-/** A fair work queue that delivers each item at least once. */
-export class Queue {
-  private readonly client: RecipeClient;
-  private readonly keys: QueueKeys;
+/**
+ * A fair work queue that delivers each item at least once. Its values are bytes, unless it has a `schema` or
+ * a `codec`, which work as those of a collection do.
+ */
+export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes : Value> {
+  private readonly steps: StepRunner;
+  private readonly batcher: PushBatcher;
+  private readonly format: ValueFormat<Value, Input> | null;
 
-  constructor(client: RecipeClient, name: string) {
-    this.client = client;
-    this.keys = new QueueKeys(name);
+  constructor(client: RecipeClient, name: string, options: CollectionOptions<Value, Input> = {}) {
+    const { schema, codec } = checkOptions(options, FORMAT_RULES);
+    this.steps = new StepRunner(client, rootOf(name));
+    this.batcher = new PushBatcher(this.steps);
+    this.format = (schema ?? codec) === undefined ? null : new ValueFormat(options);
   }
 
-  /** @returns the item's id, which is greater than that of every push that finished before this one began */
-  async push(value: Bytes, options: PushOptions = {}): Promise<string> {
-    const { client, keys } = this;
-    const { delayMs, transaction, ...call } = checkOptions(options, PUSH_RULES);
-    const isDelayed = checkDelay(delayMs) > 0;
-    const bytes = copyBytes(value);
-    const id = padded((await client.kv.put(`${keys.root}sequence`, '', call)).header.revision);
-    const key = isDelayed ? delayedKey(keys, id, delayMs!) : keys.of('items', id);
-    if (transaction === undefined) await client.kv.put(key, bytes, call);
-    else {
-      // The transaction may belong to another namespace. `PUSH_RULES` has checked that it has this method.
-      const wholeKey = concatBytes(client.keyPrefix ?? toBytes(''), toBytes(key));
-      (transaction as Pick<Txn, 'do'>).do(absolute(op.put(wholeKey, bytes)));
-    }
-    return id;
+  /**
+   * @returns the item's id. Unless it is your own, it sorts after that of every push that finished before
+   *   this one began.
+   */
+  async push(value: Input, options: PushOptions = {}): Promise<string> {
+    const { id, ...others } = checkOptions(options, PUSH_RULES);
+    return (await this.pushAll([value], id === undefined ? undefined : [id], others))[0]!;
+  }
+
+  /** Pushes up to 1,000 values in their order with one write, so that either all arrive or none. */
+  async pushMany(values: readonly Input[], options: PushManyOptions = {}): Promise<string[]> {
+    const { ids, ...others } = checkOptions(options, PUSH_MANY_RULES);
+    if (!Array.isArray(values) || values.length > MAX_PUSHES)
+      throw localError('INVALID_ARGUMENT', `expected an array of at most ${MAX_PUSHES} values`);
+    if (ids !== undefined && ids.length !== values.length)
+      throw localError('INVALID_ARGUMENT', 'ids: expected one for each value');
+    return values.length === 0 ? [] : this.pushAll(values, ids, others);
   }
 
   /**
@@ -92,12 +133,19 @@ export class Queue {
    * becomes a dead letter.
    * @returns once the signal has been aborted and the running handlers have ended
    */
-  consume(handler: (job: Job) => unknown, options: ConsumeOptions = {}): Promise<void> {
-    return consume(this, handler, options);
+  async consume(handler: (job: Job<Value>) => unknown, options: ConsumeOptions<Value> = {}): Promise<void> {
+    if (typeof handler !== 'function') throw localError('INVALID_ARGUMENT', 'the handler must be a function');
+    const { format } = this;
+    return new Worker<Value>(this.steps, {
+      settings: settingsOf(options),
+      handle: handler,
+      parse: format && ((id, bytes) => format.parse(id, bytes)),
+      ack: (claimed, ackOptions) => this.ackIn(claimed, ackOptions),
+    }).run();
   }
 
   /** @returns the oldest item that no earlier consumer is waiting for, or null if the time ran out */
-  async take(options: TakeOptions = {}): Promise<Delivery | null> {
+  async take(options: TakeOptions = {}): Promise<Delivery<Value> | null> {
     return (await this.takeMany(1, options))[0] ?? null;
   }
 
@@ -105,29 +153,40 @@ export class Queue {
    * Like `take`, but it returns all ready items up to `limit`, and never more than 40. They share one TTL,
    * which `extend` restarts for all of them.
    */
-  async takeMany(limit: number, options: TakeOptions = {}): Promise<Delivery[]> {
+  async takeMany(limit: number, options: TakeOptions = {}): Promise<Delivery<Value>[]> {
     if (!(Number.isInteger(limit) && limit > 0))
       throw localError('INVALID_ARGUMENT', 'the limit must be a whole number above 0');
-    return new Take(this.client, this.keys, limit, options).run();
+    const { ttlSec = DEFAULT_TTL_SEC, ...waiting } = checkOptions(options, {
+      ttlSec: is.number,
+      ...WAIT_RULES,
+    });
+    const { clock } = this.steps;
+    const deadlineMs = clock.monotonicMs() + (waiting.waitMs ?? Number.POSITIVE_INFINITY);
+    for (;;) {
+      const wait = { ...waiting, waitMs: deadlineMs - clock.monotonicMs() };
+      const jobs = await take(this.steps, Math.min(limit, MAX_TAKEN_BY_HAND), validate(TtlSec, ttlSec), wait);
+      const deliveries = (await Promise.all(jobs.map((job) => this.deliver(job, jobs.length)))).flat();
+      if (deliveries.length > 0 || jobs.length === 0) return deliveries;
+    }
   }
 
-  /** Removes the item for good. @returns false, without effect, if the delivery has already ended */
-  async ack(receipt: string): Promise<boolean> {
-    return (await this.ackMany([receipt]))[0]!;
+  /**
+   * Removes the item for good. With a `transaction`, that happens if and only if it commits, which it does
+   * only while the delivery lasts.
+   * @returns false, without effect, if the delivery has already ended
+   * @throws ClientError DELIVERY_LOST in that case if it has a `transaction`, which must then not go on
+   */
+  async ack(receipt: string, options: Partial<AckOptions> = {}): Promise<boolean> {
+    const { transaction } = checkOptions(options, TRANSACTION_RULES);
+    if (transaction === undefined) return (await this.ackMany([receipt]))[0]!;
+    await this.ackIn(parseReceipt(receipt), { transaction });
+    return true;
   }
 
-  /** Like `ack` for each receipt, with one write for up to 40 of them. */
+  /** Like `ack` for each receipt, usually with one write. */
   async ackMany(receipts: readonly string[]): Promise<boolean[]> {
     if (!is.strings.accepts(receipts)) throw localError('INVALID_ARGUMENT', 'expected an array of receipts');
-    const unique = [...new Set(receipts)];
-    const parsed = unique.map(parseReceipt);
-    const writes: Promise<boolean[]>[] = [];
-    for (let at = 0; at < parsed.length; at += MAX_QUEUE_BATCH)
-      writes.push(this.ackBatch(parsed.slice(at, at + MAX_QUEUE_BATCH)));
-    const results = (await Promise.all(writes)).flat();
-    const acked = new Set(unique.filter((_, at) => results[at]));
-    // As with `ack`, a receipt that is given twice succeeds once.
-    return receipts.map((receipt) => acked.delete(receipt));
+    return receipts.length === 0 ? [] : this.settle(receipts.map(parseReceipt), { fate: Fate.DONE });
   }
 
   /**
@@ -136,34 +195,26 @@ export class Queue {
    */
   async release(receipt: string, options: DelayOptions = {}): Promise<boolean> {
     const delayMs = checkDelay(checkOptions(options, { delayMs: is.number }).delayMs);
-    const parsed = parseReceipt(receipt);
-    if (delayMs === 0) return this.endDelivery(parsed);
-    return this.moveAside(parsed, ({ value }) => [op.put(delayedKey(this.keys, parsed.id, delayMs), value)]);
+    return (await this.settle([parseReceipt(receipt)], { fate: Fate.RELEASED, delayMs }))[0]!;
   }
 
   /** Makes the item a dead letter. @returns false if the delivery has already ended */
   async bury(receipt: string, options: { readonly reason?: string | undefined } = {}): Promise<boolean> {
     const { reason = '' } = checkOptions(options, { reason: is.string });
-    const parsed = parseReceipt(receipt);
-    const { id } = parsed;
-    const counted = this.keys.of('attempts', id);
-    const attempts = (await this.client.kv.get(counted))?.version ?? 0;
-    return this.moveAside(parsed, ({ value }) => [
-      op.delete(counted),
-      ...burial(this.keys, { id, value, attempts, reason }),
-    ]);
+    return (await this.settle([parseReceipt(receipt)], burial(reason)))[0]!;
   }
 
   /** Restarts the delivery's TTL. @returns false if the delivery has already ended */
   async extend(receipt: string): Promise<boolean> {
-    const { id, token } = parseReceipt(receipt);
-    const claim = await this.client.kv.get(this.keys.of('claims', id));
-    return claim?.createRevision === token && renew(this.client, claim.lease);
+    const { client, root } = this.steps;
+    const { position, token } = parseReceipt(receipt);
+    const claim = await client.kv.get(`${root}claims/${position}`);
+    return claim?.modRevision === token && renew(client, claim.lease);
   }
 
-  /** One page of the dead letters, in the order of their ids. */
+  /** One page of the dead letters, in the order of their pushes. Their values are bytes. */
   deadLetters(options: DeadLetterOptions = {}): Promise<DeadLetter[]> {
-    return listDeadLetters(this.client, this.keys, options);
+    return listDeadLetters(this.steps, options);
   }
 
   /**
@@ -171,68 +222,101 @@ export class Queue {
    * @returns false if there is no such dead letter
    */
   revive(id: string): Promise<boolean> {
-    return removeDeadLetter(this.client, this.keys, id, 'revive');
+    return removeDeadLetter(this.steps, id, 'revive');
   }
 
   /** Deletes a dead letter. @returns false if there is no such dead letter */
   discard(id: string): Promise<boolean> {
-    return removeDeadLetter(this.client, this.keys, id, 'discard');
+    return removeDeadLetter(this.steps, id, 'discard');
   }
 
   /** Counts the items in each state, and the consumers that are waiting. */
   async stats(): Promise<QueueStats> {
-    const { keys } = this;
-    const folders = (['items', 'claims', 'waiters', 'delayed', 'dead'] as const).map((each) => keys.of(each));
-    const result = await this.client.kv
+    const { client, clock, root } = this.steps;
+    const others = ['waiters/', 'dead/'].map((folder) => op.get(prefix(root + folder), { countOnly: true }));
+    const result = await client.kv
       .txn()
-      .do(...[...folders.map(prefix), dueRange(keys)].map((range) => op.get(range, { countOnly: true })))
+      .do(...countOps(root, clock.wallMs()), ...others)
       .commit();
-    const [delivered, due] = [countRead(result, 1), countRead(result, 5)];
+    const { ready, delivered, delayed, length } = countsOf(result);
     return {
-      ready: countRead(result, 0) - delivered + due,
+      ready,
       delivered,
-      waiting: countRead(result, 2),
-      delayed: countRead(result, 3) - due,
-      dead: countRead(result, 4),
+      waiting: countRead(result, length),
+      delayed,
+      dead: countRead(result, length + 1),
     };
   }
 
-  /** Ends a delivery, and replaces its item with the writes of `to`. */
-  private async moveAside(receipt: Receipt, to: (item: KeyValue) => Op[]): Promise<boolean> {
-    const item = await this.client.kv.get(this.keys.of('items', receipt.id));
-    if (item === null) return false;
-    return this.endDelivery(receipt, op.delete(item.key), ...to(item));
+  private async pushAll(
+    values: readonly Input[],
+    ids: readonly string[] | undefined,
+    { delayMs, transaction, ...call }: Omit<PushOptions, 'id'>,
+  ): Promise<string[]> {
+    const { steps, format } = this;
+    if (ids?.every(isOwnId) === false)
+      throw localError(
+        'INVALID_ARGUMENT',
+        'an id has 1 to 256 characters, and is not of the form that the queue gives',
+      );
+    const dueMs = steps.dueMs(checkDelay(delayMs));
+    const encoded =
+      format === null
+        ? values.map((value) => copyBytes(value as Bytes))
+        : await Promise.all(
+            values.map(async (value, at) => (await format.prepare(ids?.[at] ?? 'a new item', value)).bytes),
+          );
+    const pushes = encoded.map((value, at) => ({ value, id: ids?.[at], dueMs }));
+    if (transaction !== undefined)
+      return (await steps.runIn(transaction as OpenTransaction, { pushes }, call)).ids;
+    // A signal or a timeout concerns one caller, so such a push shares its write with no other.
+    if (pushes.length === 1 && Object.keys(call).length === 0) return [await this.batcher.add(pushes[0]!)];
+    return (await steps.run({ pushes }, call)).ids;
   }
 
-  /** @returns false, without any of the writes, if the delivery has already ended */
-  private async endDelivery({ id, token, count }: Receipt, ...writes: readonly Op[]): Promise<boolean> {
-    const claim = this.keys.of('claims', id);
-    const result = await this.client.kv
-      .txn()
-      .if(compare.createRevision(claim, '=', token))
-      .do(op.get(claim), op.delete(claim), ...writes)
-      .commit();
-    if (result.succeeded && count === 1) await discard(this.client, keysRead(result, 0)[0]!.lease);
-    return result.succeeded;
+  /** @returns none if the value does not fit, which makes it a dead letter */
+  private async deliver(
+    { id, position, value: bytes, attempt, token }: Claimed,
+    count: number,
+  ): Promise<Delivery<Value>[]> {
+    const receipt = { position, token, count };
+    try {
+      const value = this.format === null ? (bytes as Value) : await this.format.parse(id, bytes);
+      return [printable({ id, value, attempt: Number(attempt), token, receipt: formatReceipt(receipt) })];
+    } catch (error) {
+      // If this fails, the item comes again after its TTL. The others of this take must not be lost with it.
+      await this.settle([receipt], burial(error)).catch(() => {});
+      return [];
+    }
   }
 
-  private async ackBatch(receipts: readonly Receipt[]): Promise<boolean[]> {
-    const { client, keys } = this;
-    const deliveries = receipts.map(({ id, token }) => ({
-      id,
-      token: BigInt(token),
-      attempt: 0n,
-      lease: 0n,
-    }));
-    const call = { key: keys.root, ack: { deliveries } };
-    let outcome = await runOnMember(client, call);
-    while (outcome === null) outcome = await runInClient(client, call, undefined);
-    const byTake = Map.groupBy(outcome.deliveries!, ({ token }) => Number(token));
+  private async ackIn(
+    { position, token }: Pick<Receipt, 'position' | 'token'>,
+    options: AckOptions,
+  ): Promise<void> {
+    const { transaction } = checkOptions(options ?? {}, TRANSACTION_RULES);
+    if (transaction === undefined)
+      throw localError('INVALID_ARGUMENT', 'the option "transaction" is required');
+    const { leases } = await this.steps.runIn(transaction as OpenTransaction, {
+      settlements: [{ position, token }],
+    });
+    if (leases[0] === 0n) throw localError('DELIVERY_LOST', 'the delivery has ended');
+  }
+
+  /** @returns for each receipt whether its delivery was still going on */
+  private async settle(
+    receipts: readonly Receipt[],
+    { delayMs = 0, ...verdict }: Verdict,
+  ): Promise<boolean[]> {
+    const { steps } = this;
+    const dueMs = steps.dueMs(delayMs);
+    const settlements = receipts.map(({ position, token }) => ({ position, token, dueMs, ...verdict }));
+    const { leases } = await steps.run({ settlements });
     // The deliveries of a take share a lease. If they do not all end here, it expires by itself.
-    const revocations = [...byTake]
-      .filter(([token, ended]) => ended.length === receipts.find((each) => each.token === token)!.count)
-      .map(([, [first]]) => discard(client, first!.lease));
+    const revocations = [...Map.groupBy(receipts, (_, at) => leases[at]!)]
+      .filter(([lease, ended]) => lease !== 0n && ended.length === ended[0]!.count)
+      .map(([lease]) => discard(steps.client, lease));
     await Promise.all(revocations);
-    return receipts.map(({ id, token }) => byTake.get(token)?.some((ended) => ended.id === id) ?? false);
+    return leases.map((lease) => lease !== 0n);
   }
 }

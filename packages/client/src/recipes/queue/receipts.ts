@@ -1,8 +1,11 @@
-/** A receipt names one delivery: `ID-TOKEN`, followed by `-COUNT` if that many deliveries share its lease. */
+/**
+ * A receipt names one delivery: `POSITION-TOKEN`, and then `-COUNT` if that many deliveries share its lease.
+ */
 import { localError } from '../../base/errors.ts';
+import { POSITION } from './keys.ts';
 
 export interface Receipt {
-  readonly id: string;
+  readonly position: string;
   /** The revision that created the claim. */
   readonly token: number;
   /** How many items were taken together. */
@@ -10,14 +13,15 @@ export interface Receipt {
 }
 
 /** The token is never 0, which would compare equal to a claim that does not exist. */
-const RECEIPT = /^(\d{16})-([1-9]\d{0,15})(?:-([1-9]\d?))?$/;
+const RECEIPT = /^([\d.]+)-([1-9]\d{0,15})(?:-([1-9]\d?))?$/;
 
-export function formatReceipt({ id, token, count }: Receipt): string {
-  return count === 1 ? `${id}-${token}` : `${id}-${token}-${count}`;
+export function formatReceipt({ position, token, count }: Receipt): string {
+  return count === 1 ? `${position}-${token}` : `${position}-${token}-${count}`;
 }
 
 export function parseReceipt(receipt: string): Receipt {
-  const [, id, token, count = 1] = RECEIPT.exec(receipt) ?? [];
-  if (id === undefined) throw localError('INVALID_ARGUMENT', 'the receipt is malformed');
-  return { id, token: Number(token), count: Number(count) };
+  const [, position = '', token, count = 1] = RECEIPT.exec(receipt) ?? [];
+  if (!POSITION.test(position) || !Number.isSafeInteger(Number(token)))
+    throw localError('INVALID_ARGUMENT', 'the receipt is malformed');
+  return { position, token: Number(token), count: Number(count) };
 }

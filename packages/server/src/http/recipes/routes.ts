@@ -189,10 +189,13 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   ),
 
   'GET /queues/*': route({}, ({ client }, name) => new Queue(client, name).stats()),
-  'POST /queues/*': route({ body: { ...VALUE, delayMs } }, async ({ client, body }, name) => {
-    const value = givenValue(body) ?? invalid('value or valueBase64 is required');
-    return { id: await new Queue(client, name).push(value, { delayMs: body.delayMs }) };
-  }),
+  'POST /queues/*': route(
+    { body: { ...VALUE, delayMs, id: v.optional(Text) } },
+    async ({ client, body }, name) => {
+      const value = givenValue(body) ?? invalid('value or valueBase64 is required');
+      return { id: await new Queue(client, name).push(value, { delayMs: body.delayMs, id: body.id }) };
+    },
+  ),
   'POST /queues/*/take': route(
     { query: { wait }, body: { ttlSec: v.optional(TtlSec), limit: v.optional(v.number()) } },
     async (request, name) => {

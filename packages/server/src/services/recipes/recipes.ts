@@ -8,11 +8,16 @@ import type { ServedMember } from '../../member/views.ts';
 import { recheck } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, proposeFor, type Route, refuse, unaryRoute } from '../unary.ts';
+import { proposeQueueStep } from './queue.ts';
 
 export function recipeHandlers(member: ServedMember, header: ResponseHeader): Route[] {
   function run(request: RunRequest, call: UnaryCall, encodedBytes: number): void {
     if (request.key.length === 0) {
       refuse(call, 'EMPTY_KEY');
+      return;
+    }
+    if (request.queue !== undefined) {
+      proposeQueueStep(member, header, call, request.key, request.queue, encodedBytes);
       return;
     }
     if (refusalOf(request) === null) propose(request, call, encodedBytes);

@@ -1,0 +1,90 @@
+/** Runs a handler for one item, and decides what becomes of the item. */
+import { QueueSettlement_Fate as Fate, type Init, type QueueSettlement } from '@quorate/proto';
+import { printable } from '../../base/printable.ts';
+import type { AckOptions, Job, WorkerSettings } from './consume.ts';
+import { reasonOf } from './reason.ts';
+import type { Claimed } from './run-step.ts';
+import { MAX_REASON_LENGTH } from './steps/settle.ts';
+
+/** A settlement without the delivery that it ends, and with a delay in place of its time. */
+export type Verdict = Pick<Init<QueueSettlement>, 'fate' | 'reason' | 'isUnattempted'> & {
+  readonly delayMs?: number;
+};
+
+export const UNATTEMPTED: Verdict = { fate: Fate.RELEASED, isUnattempted: true };
+const DONE: Verdict = { fate: Fate.DONE };
+
+export interface JobHost<Value> {
+  readonly settings: WorkerSettings<Value>;
+  readonly stopping: AbortSignal;
+  handle(job: Job<Value>): unknown;
+  /** Null if the values are bytes. */
+  readonly parse: ((id: string, bytes: Uint8Array) => Promise<Value>) | null;
+  ack(claimed: Claimed, options: AckOptions): Promise<void>;
+}
+
+export function burial(thrown: unknown): Verdict {
+  return { fate: Fate.BURIED, reason: reasonOf(thrown).slice(0, MAX_REASON_LENGTH).toWellFormed() };
+}
+
+const PRINTED = ['id', 'value', 'attempt', 'token'];
+
+export class JobRun<Value> {
+  readonly claimed: Claimed;
+  /** What the handler was given, once it has been called. */
+  job: Job<Value> | undefined;
+  private readonly host: JobHost<Value>;
+  private readonly aborter = new AbortController();
+
+  constructor(host: JobHost<Value>, claimed: Claimed) {
+    this.host = host;
+    this.claimed = claimed;
+  }
+
+  abort(reason: unknown): void {
+    this.aborter.abort(reason);
+  }
+
+  /** Rejects only with what `onError` or `backoff` throws. */
+  async run(): Promise<Verdict> {
+    const { host, claimed, aborter } = this;
+    const { maxAttempts, concurrency, onError, delayMsAfter } = host.settings;
+    const { id, token } = claimed;
+    const attempt = Number(claimed.attempt);
+    // An item that was lost together with others may only have been a neighbour of the one to blame.
+    const isToBlame = claimed.hasCrashedAlone || (claimed.hasCrashed && concurrency === 1);
+    if (isToBlame && attempt > maxAttempts)
+      return { ...burial('its last attempt did not finish'), isUnattempted: true };
+    let value = claimed.value as Value;
+    try {
+      if (host.parse !== null) value = await host.parse(id, claimed.value);
+    } catch (error) {
+      return burial(error);
+    }
+    if (host.stopping.aborted) return UNATTEMPTED;
+    const job: Job<Value> = {
+      id,
+      value,
+      attempt,
+      token,
+      // Node makes a controller's signal when it is first asked for, and most handlers never ask.
+      get signal() {
+        return aborter.signal;
+      },
+      stopping: host.stopping,
+      ack: (options) => host.ack(claimed, options),
+    };
+    this.job = printable(job, PRINTED);
+    try {
+      await host.handle(job);
+      return DONE;
+    } catch (error) {
+      // The handler has probably obeyed a signal, so another worker may go on at once.
+      if (host.stopping.aborted) return UNATTEMPTED;
+      const isLost = aborter.signal.aborted;
+      onError?.(error, job);
+      if (isLost) return UNATTEMPTED;
+      return attempt >= maxAttempts ? burial(error) : { fate: Fate.RELEASED, delayMs: delayMsAfter(attempt) };
+    }
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Moves the items that earlier releases have stored, also those that an older producer goes on pushing:
+ *
+ *     items/ID         the value of an item that is ready or delivered
+ *     delayed/TIME-ID  the value of a delayed item
+ *     attempts/ID      its version counts the deliveries
+ *
+ * Such an id is a position. Claims, dead letters and waiters have the same keys in both layouts.
+ */
+import type { ProcedureRead, ProcedureRecord, Reading } from '../../procedures.ts';
+import {
+  freePosition,
+  one,
+  type Plan,
+  parseHead,
+  positionOf,
+  readEach,
+  span,
+  timedPositionOf,
+} from './plan.ts';
+
+/** The most that one item needs. */
+const WRITES_EACH = 6;
+/** Each value may have over a megabyte. */
+const READ_AT_ONCE = 8;
+
+/** The warning to older workers sorts before the digits. */
+export function formerItems(limit = 0): ProcedureRead[] {
+  return [span('items', '0', null, limit), span('delayed', '', null, limit)];
+}
+
+/** @returns how many items it has moved */
+export function* migrate(plan: Plan): Reading<number> {
+  const limit = Math.floor(plan.room / WRITES_EACH);
+  if (limit === 0) return 0;
+  const [stored, items, delayed] = yield [one('head', 'values'), ...formerItems(limit)];
+  const all = [...items!.records.map(asItem), ...delayed!.records.map(timedItem)].slice(0, limit);
+  const moved = yield* move(plan, all);
+  const head = parseHead(stored!);
+  if (moved > 0 && head.record === undefined) plan.putHead(head);
+  return moved;
+}
+
+interface FormerItem {
+  readonly name: string;
+  readonly id: string;
+  /** 0 unless it is delayed. */
+  readonly dueMs: bigint;
+}
+
+function asItem(record: ProcedureRecord): FormerItem {
+  return { name: record.name, id: positionOf(record), dueMs: 0n };
+}
+
+function timedItem(record: ProcedureRecord): FormerItem {
+  const { timeMs, position } = timedPositionOf(record);
+  return { name: record.name, id: position, dueMs: timeMs };
+}
+
+function* move(plan: Plan, all: readonly FormerItem[]): Reading<number> {
+  const seen = new Set<string>();
+  for (let start = 0; start < all.length; start += READ_AT_ONCE) {
+    const group = all.slice(start, start + READ_AT_ONCE);
+    const found = yield* readEach(group, ({ name, id }) => [
+      one(name, 'values'),
+      one(`attempts/${id}`),
+      one(`claims/${id}`),
+      one(`jobs/${id}`),
+    ]);
+    for (const [at, { name, id, dueMs }] of group.entries()) {
+      const [item, counted, claim, rival] = found[at]!;
+      // Of two items with one id, the second waits for the next step, which sees the first.
+      if (seen.has(id) || !plan.mayCopy(item!.value)) return start + at;
+      const position = rival ? yield* freePosition(plan, 'jobs', id) : id;
+      seen.add(id).add(position);
+      plan.expect(name, item);
+      plan.expect(`attempts/${id}`, counted);
+      plan.expect(`claims/${id}`, claim);
+      plan.expect(`jobs/${id}`, rival);
+      plan.delete(name);
+      plan.put(`jobs/${position}`, item!.value);
+      if (counted) {
+        plan.delete(counted.name);
+        plan.putNote(position, { attempts: counted.version, deliveries: counted.version });
+      }
+      if (!claim || rival || dueMs !== 0n) plan.schedule(position, dueMs > plan.nowMs ? dueMs : 0n);
+    }
+  }
+  return all.length;
+}

@@ -1,0 +1,66 @@
+/** Appends items. Their position comes from a revision, so that pushes need no counter and never conflict. */
+import type { QueuePush } from '@quorate/proto';
+import type { ProcedureRecord, Reading } from '../../procedures.ts';
+import { isOwnId, padded } from '../keys.ts';
+import { type Head, one, type Plan, parseHead, Refusal, readEach, span } from './plan.ts';
+
+/** The fraction of a position has three digits. */
+export const MAX_PUSHES = 1_000;
+
+export function* push(plan: Plan, pushes: readonly QueuePush[], revision: number): Reading<void> {
+  const named = [...new Set(pushes.map(({ id }) => id))].filter((id) => id !== '');
+  if (pushes.length > MAX_PUSHES) throw new Refusal(`takes at most ${MAX_PUSHES} items at once`);
+  if (!named.every(isOwnId)) throw new Refusal('got an invalid id');
+  const [found] = yield [one('head', 'values')];
+  const head = parseHead(found!);
+  const offset = yield* offsetBeyondAll(head, revision);
+  if (head.record === undefined || offset !== head.offset) {
+    plan.putHead({ ...head, offset });
+    plan.isCharged = true;
+    // A client's writes may become part of a transaction that has other pushes too.
+    plan.result.isUnfinished = plan.runner === 'client';
+    if (plan.result.isUnfinished) return;
+  }
+  const records = yield* readEach(named, (id) => [one(`ids/${id}`, 'values')]);
+  const known = new Map(named.map((id, at) => [id, records[at]![0]]));
+  const added = new Set<string>();
+  for (const [at, { value, id, dueMs }] of pushes.entries()) {
+    const position = padded(revision + offset) + (at === 0 ? '' : `.${String(at).padStart(3, '0')}`);
+    plan.result.ids.push(id || position);
+    if (id !== '') {
+      if (added.has(id) || isRemembered(known.get(id), plan.nowMs)) continue;
+      added.add(id);
+      plan.expect(`ids/${id}`, known.get(id));
+      plan.put(`ids/${id}`, position);
+      plan.putNote(position, { id });
+    }
+    plan.isCharged = true;
+    plan.expect(`jobs/${position}`, undefined);
+    plan.put(`jobs/${position}`, value);
+    // The cursor may pass this position before a client's write arrives.
+    if (dueMs !== 0n || plan.runner === 'client') plan.schedule(position, dueMs);
+  }
+}
+
+function isRemembered(record: ProcedureRecord | undefined, nowMs: number): boolean {
+  const untilMs = record?.text.split(' ')[1];
+  return record !== undefined && (untilMs === undefined || Number(untilMs) > nowMs);
+}
+
+/**
+ * The items of a queue that was imported from an older cluster have positions beyond this one's revisions.
+ */
+function* offsetBeyondAll({ record, cursor, offset: stored }: Head, revision: number): Reading<number> {
+  // What was written after `revision` comes from a push that has overtaken this one.
+  const isEarlier = (found: ProcedureRecord | undefined): boolean =>
+    found !== undefined && found.modRevision < revision;
+  for (let offset = stored; Number.isSafeInteger(revision + offset); offset = 2 * offset + 1_024) {
+    const position = padded(revision + offset);
+    const folders = record === undefined ? ['jobs', 'items', 'dead'] : ['jobs'];
+    const found = yield folders.map((folder) => span(folder, position, ':', 1));
+    const isTaken =
+      (cursor >= position && isEarlier(record)) || found.some(({ records }) => isEarlier(records[0]));
+    if (!isTaken) return offset;
+  }
+  throw new Refusal('has no positions left');
+}

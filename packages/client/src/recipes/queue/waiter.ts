@@ -1,0 +1,108 @@
+/**
+ * Waits until an item is ready for one consumer. The n-th waiter is due the n-th item, so one that has died
+ * keeps only a single item from the others. Only the first waiter watches the items.
+ */
+import { between } from '../../base/range.ts';
+import { hasCode } from '../../base/waiting.ts';
+import { op } from '../../kv/txn.ts';
+import { keysRead, RECHECK_MS, Wait, type WaitOptions } from '../client.ts';
+import { Line, type Standing } from '../line.ts';
+import { countOps, countsOf } from './counts.ts';
+import { padded } from './keys.ts';
+import type { StepRunner } from './run-step.ts';
+
+interface QueueState extends Standing {
+  readonly ready: number;
+  /** When the next delayed item is due. Infinity if there is none. */
+  readonly dueMs: number;
+}
+
+const WAITER_TTL_SEC = 10;
+/**
+ * A waiter far back in the line reads again less often, so that a long line costs little while it is idle.
+ */
+const RECHECK_MS_PER_WAITER = 100;
+const MAX_RECHECK_MS = 30_000;
+const MAX_WOKEN = 40;
+
+/** Whether the database or the prefix has no room for a write. */
+export function isFull(error: unknown): boolean {
+  return hasCode(error, 'NO_SPACE', 'QUOTA_EXCEEDED');
+}
+
+export class Waiter {
+  readonly wait: Wait;
+  /** Its name in the line, or empty. */
+  place = '';
+  private readonly steps: StepRunner;
+  private readonly line: Line;
+
+  constructor(steps: StepRunner, options: WaitOptions) {
+    this.steps = steps;
+    this.wait = new Wait(steps.client, options);
+    this.line = new Line(steps.client, `${steps.root}waiters/`, WAITER_TTL_SEC);
+  }
+
+  /**
+   * @param limit how many items it is going to take
+   * @returns false if the time has run out
+   */
+  async untilReady(limit: number): Promise<boolean> {
+    const { line, wait } = this;
+    for (;;) {
+      const state = await this.read();
+      const { ahead, isInLine, ready } = state;
+      this.place = isInLine ? line.place : '';
+      if (ready > ahead) {
+        // After a burst of pushes, the waiters would otherwise wake one after the other.
+        const left = Math.min(ready - limit, MAX_WOKEN);
+        if (isInLine && ahead === 0 && left > 1) line.wakeNext(left).catch(() => {});
+        return true;
+      }
+      if (wait.isOver) return false;
+      await wait.persist(() => (isInLine ? this.watch(state) : this.join(state)));
+    }
+  }
+
+  leave(): Promise<void> {
+    return this.line.leave();
+  }
+
+  private async join(state: QueueState): Promise<void> {
+    try {
+      await this.line.join(state);
+    } catch (error) {
+      // A full store has no room for a place in the line, but its items can still be taken.
+      if (isFull(error)) await this.watch({ ...state, predecessor: null });
+      // An outage can last from the grant of a lease to beyond its end.
+      else if (!hasCode(error, 'LEASE_NOT_FOUND')) throw error;
+    }
+  }
+
+  private watch({ ahead, predecessor, revision, dueMs }: QueueState): Promise<void> {
+    const {
+      steps: { root, clock },
+      wait,
+    } = this;
+    if (predecessor !== null) {
+      const recheckMs = Math.min(Math.max(RECHECK_MS, RECHECK_MS_PER_WAITER * ahead), MAX_RECHECK_MS);
+      return wait.forChange(predecessor, revision, recheckMs);
+    }
+    // The range has every folder that tells of an item, but neither `sequence` nor the line.
+    const changes = between(`${root}claims/`, `${root}resting0`);
+    return wait.forChange(changes, revision, Math.min(RECHECK_MS, dueMs - clock.wallMs()));
+  }
+
+  private async read(): Promise<QueueState> {
+    const { root, clock } = this.steps;
+    const { result, ...standing } = await this.wait.read(() => {
+      const nowMs = clock.wallMs();
+      const notDue = between(`${root}due/${padded(Math.floor(nowMs) + 1)}`, `${root}due0`);
+      return this.line.read(...countOps(root, nowMs), op.get(notDue, { limit: 1, keysOnly: true }));
+    });
+    const { ready, formerlyDelayed, length } = countsOf(result);
+    const time = keysRead(result, length)[0]?.name.slice(`${root}due/`.length).split('-')[0];
+    // The first take moves the delayed items of an earlier release to where their times are seen.
+    return { ...standing, ready: ready + formerlyDelayed, dueMs: Number(time) || Number.POSITIVE_INFINITY };
+  }
+}
