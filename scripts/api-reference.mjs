@@ -58,6 +58,7 @@ function signature({ text }, node, end = node.end) {
   const indentation = /^ */.exec(text.slice(text.lastIndexOf('\n', node.start) + 1))[0];
   return text
     .slice(node.start, end)
+    .replace(/^ *\/\*\* @internal.*\*\/\n.*\n/gm, '')
     .replaceAll(`\n${indentation}`, '\n')
     .replace(/^(abstract )?(async \*?)?/, '')
     .replace(/\s*(=>|;)?\s*$/, '');

@@ -13,7 +13,10 @@ import { complaints } from './compile.ts';
 const ROOT = join(import.meta.dirname, '..');
 
 test.each([
-  ['client/guide.md', /^blue .*put config\/size large\n.*visits: 1.*Ann\nnull\nhost-1\n$/s],
+  [
+    'client/guide.md',
+    /^blue .*put config\/size large\n.*visits: 1.*Ann\nthe value of "bob" is invalid.*\nenterprise\n\[\]\nnull\nhost-1\n$/s,
+  ],
   ['replicas.md', /^99 left$.*name: 'api', keys: 1/ms],
 ])('the examples of %s compile and run', async (page, printed) => {
   const server = await startQuorate();

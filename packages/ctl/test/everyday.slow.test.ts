@@ -448,7 +448,9 @@ describe.each(servers)('against %s', (name, start) => {
       return records.map((each) => `${each.revision - revision} ${each.key} ${each.value ?? each.type}`);
     };
     expect(await changes()).toEqual(['0 hp/b 1', '1 hp/a 2', '2 hp/a delete', '2 hp/c 3', '3 hp/b 4']);
-    expect(await output('history --prefix hp/')).toContain(`revision ${revision + 2}: hp/a deleted`);
+    expect((await history('history --prefix hp/')).stdout).toContain(
+      `revision ${revision + 2}: hp/a deleted`,
+    );
     await client.kv.compact(revision + 2, { physical: true });
     expect(await changes()).toEqual(['0 hp/b 1', '2 hp/c 3', '2 hp/a delete', '3 hp/b 4']);
   });
