@@ -19,8 +19,10 @@ export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 const MAX_TIMEOUT_MS = 1e12;
 /** Enough for 20,000 calls a second at a round trip of 50 ms. */
 const MAX_OPEN_CALLS = 1_000;
-/** More than can start at once, so only a run of jobs that have ended while they waited is cut off. */
-const MAX_TAKEN_AT_ONCE = 10_000;
+/**
+ * Jobs that have ended while they waited take no room, so nothing else bounds how many are taken in a turn.
+ */
+const MAX_TAKEN_AT_ONCE = 4_000;
 const NO_TOKEN: Token = { value: undefined };
 
 /** One timer for the jobs that are due in the same millisecond. Node would fire all of theirs in one turn. */

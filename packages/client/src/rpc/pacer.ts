@@ -3,7 +3,7 @@
  * caller's handler, so a whole burst at once would block the loop for longer than a lock's TTL.
  */
 
-const STEPS_PER_TURN = 256;
+const STEPS_PER_TURN = 64;
 
 export class Pacer {
   /** They are served in rotation, so that a single timeout need not wait for the rest of a burst. */
