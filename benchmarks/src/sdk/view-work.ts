@@ -40,17 +40,17 @@ export function viewWork(client: Client): Work {
       const view = await viewOf(READ_KEYS);
       return async () => {
         await view.sync();
-        let versions = 0;
-        for (const [, kv] of view) versions += kv.version;
-        return check(versions === READ_KEYS);
+        let length = 0;
+        for (const [, kv] of view) length += kv.text.length;
+        return check(length === READ_KEYS * VALUE.length);
       };
     },
     async wholeRange() {
       await viewOf(READ_KEYS);
       return async () => {
-        let versions = 0;
-        for (const kv of (await client.kv.range(prefix(`${READ_KEYS}/`))).kvs) versions += kv.version;
-        return check(versions === READ_KEYS);
+        let length = 0;
+        for (const kv of (await client.kv.range(prefix(`${READ_KEYS}/`))).kvs) length += kv.text.length;
+        return check(length === READ_KEYS * VALUE.length);
       };
     },
     async cachedGet() {
