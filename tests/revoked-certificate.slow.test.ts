@@ -1,9 +1,10 @@
-/** A member only closes the connection of a revoked certificate, so the client has to name the cause. */
+/** Revoked certificates of the operator's own authority. */
 import { expect, test } from 'vitest';
 import { ours } from '../packages/ctl/test/harness.ts';
 import { portOf } from '../packages/server/test/support/http-server.ts';
 import { ca, mutualTls, save, serve } from '../packages/server/test/tls/support.ts';
 
+// A member only closes the connection, so the client has to name the cause.
 test('quoratectl says that its certificate may be revoked, and does not advise TLS', async () => {
   const user = ca.issue('user');
   const { server } = await serve({ ...mutualTls(), 'client-crl-file': save(ca.revocationList([user])) });
@@ -15,4 +16,28 @@ test('quoratectl says that its certificate may be revoked, and does not advise T
   await expect
     .poll(async () => (await ours({ args })).stderr)
     .toMatch(/closed the TLS connection: is the client's certificate revoked, .* log says which\)\n$/);
+});
+
+test('cert revoke needs no list, and a certificate whose name is no user passes only health checks', async () => {
+  const { server } = await serve({ ...mutualTls(), 'client-cert-auth': 'true' });
+  const [root, probe] = [ca.issue('root'), ca.issue('probe')];
+  const as = ({ certFile, keyFile }, line) =>
+    ours({
+      args: [
+        ...[...line.split(' '), `--endpoints=127.0.0.1:${portOf(server.addresses[0]!)}`],
+        ...[`--cacert=${ca.certFile}`, `--cert=${certFile}`, `--key=${keyFile}`],
+      ],
+    });
+  for (const line of ['user add root --no-password', 'user grant-role root root', 'auth enable'])
+    await expect.poll(() => as(root, line)).toMatchObject({ code: 0 });
+  for (const line of ['endpoint health', 'endpoint status']) expect((await as(probe, line)).code).toBe(0);
+  for (const line of ['member list', 'lease grant 5'])
+    expect((await as(probe, line)).stderr).toContain('permission denied');
+  expect((await as(root, 'cert rotate-ca')).stderr).toContain('no authority of its own');
+
+  await expect.poll(() => as(root, `cert revoke --file=${probe.certFile}`)).toMatchObject({ code: 0 });
+  await expect
+    .poll(async () => (await as(probe, 'alarm list --command-timeout=500ms')).stderr)
+    .toContain('certificate revoked');
+  expect((await as(root, 'cert list')).stdout).toMatch(/probe\W+revoked/);
 });

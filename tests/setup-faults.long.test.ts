@@ -7,7 +7,7 @@ import { freePorts } from '@quorate/testing';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { setupProcesses } from './support/setup-processes.ts';
 
-const { top, quorate } = setupProcesses();
+const { top, quorate, ctl } = setupProcesses();
 const ports = await freePorts(8);
 
 describe('a member from init', () => {
@@ -70,6 +70,11 @@ describe('pods', () => {
   test('a full store does not hold up an upgrade, which may be the one that raises its quota', async () => {
     const job = quorate('resize', 'resize', ...set);
     expect((await job.ended).code).toBe(0);
+  });
+
+  test('nothing may take away the certificates for root that pods and jobs make from the Secret', async () => {
+    expect((await ctl('p-0', 'cert rotate-ca')).stderr).toContain('kept in a Secret');
+    expect((await ctl('p-0', 'cert revoke root')).stderr).toContain('revoke by id or by file');
   });
 
   test('the first founds no second cluster after its data folder was emptied', async () => {
