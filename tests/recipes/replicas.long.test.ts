@@ -22,11 +22,11 @@ const MEMBER_FAULTS = ['partition-leader', 'kill-leader', 'pause-leader-3x', 'ki
 );
 const KINDS = SCALE === 1 && findEtcd() !== null ? (['quorate', 'etcd'] as const) : (['quorate'] as const);
 
-const eventually = (assertion: () => unknown) => vi.waitFor(assertion, { timeout: 240_000, interval: 200 });
+const eventually = (assertion: () => unknown) => vi.waitFor(assertion, { timeout: 900_000, interval: 200 });
 
 test.each(KINDS)(
   `${PROCESSES} replicas keep their guarantees for ${TICKS} ticks on %s (QUORATE_SEED=${SEED})`,
-  { timeout: 900_000 },
+  { timeout: 1_800_000 },
   async (kind) => {
     const cluster = await Cluster.start({ kind, size: 3 });
     const endpoints = cluster.members.map(({ endpoint }) => endpoint);
@@ -85,8 +85,9 @@ test.each(KINDS)(
 
     // The first runner reports the ticks that it misses, and its successors catch up.
     start(true);
-    await nextRunner();
-    for (let count = 1; count < PROCESSES; count++) start(false);
+    await eventually(() => expect(events('missed')).not.toEqual([]));
+    kill(await nextRunner());
+    for (let count = 0; count < PROCESSES; count++) start(false);
     await evenlySpread();
     const recorder = new HistoryRecorder({ nowNs: () => performance.now() * 1e6 });
     const context = {

@@ -37,6 +37,9 @@ const tenantOperation = fc.oneof(
   fc.constantFrom(claim, release, grant(9n), { kind: 'lease-revoke', id: 9n } as const),
   fc.constantFrom<Operation>(
     run('n', { add: { delta: 1n } }),
+    run('t', { put: { ttlSec: 60n } }),
+    run('t', { grant: { ttlSec: 60n } }),
+    ...[1n, -1n].map((count) => run('r', { rate: { limit: 1_000, perMs: 60_000n, count } })),
     put(`q/items/${ITEM}`),
     ...[v2('set'), v2('set', true), v2('createInOrder'), v2('delete')],
     { kind: 'v2-expire', nowMs: 10_000 },

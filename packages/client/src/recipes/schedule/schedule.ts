@@ -150,6 +150,8 @@ class Runner {
     throwIfAborted(this.scope.signal);
     const startedAt = clock.wallMs();
     await this.save({ ...progress, running: { tick, startedAt, attempt } });
+    // A function that returns at once because of its signal would count as a run.
+    throwIfAborted(this.scope.signal);
     let error: string | null = null;
     try {
       await work({ ...this.scope, tick: new Date(tick), attempt });
