@@ -466,6 +466,9 @@ importers:
       '@aws-sdk/client-s3':
         specifier: ^3.1203.0
         version: 3.1203.0
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
       '@node-rs/bcrypt':
         specifier: ^2.0.0
         version: 2.0.0
@@ -554,9 +557,6 @@ importers:
         specifier: ^2.9.1
         version: 2.9.1
     devDependencies:
-      '@grpc/grpc-js':
-        specifier: 1.14.7
-        version: 1.14.7
       '@types/dns-packet':
         specifier: ^5.6.5
         version: 5.6.5

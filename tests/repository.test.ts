@@ -171,7 +171,7 @@ const SERVER_LAYERS = {
     ...['snapshots', 'consensus', 'cluster', 'integrity', 'member', 'node'],
   ],
   api: ['snapshot-file', 'authority', 'services', 'diagnostics', 'http', 'threads'],
-  features: ['v2', 'registry', 'backup', 'console'],
+  features: ['v2', 'registry', 'backup', 'console', 'relay'],
   wiring: ['wiring', 'server.ts', 'index.ts', 'internal.ts', 'testing.ts'],
 };
 

@@ -1,7 +1,8 @@
 /** A real etcd, a cluster of ours that is made to follow it, and the commands that an operator runs. */
 import { join } from 'node:path';
-import { Cluster } from '@quorate/testing';
-import { expect } from 'vitest';
+import { type Client, connect } from '@quorate/client';
+import { Cluster, type ServerCommand } from '@quorate/testing';
+import { expect, onTestFinished } from 'vitest';
 import { eventually, Program } from '../clients/support/program.ts';
 
 const CTL = new URL('../../packages/ctl/bin/quoratectl.mjs', import.meta.url).pathname;
@@ -15,6 +16,10 @@ export class LiveMove implements AsyncDisposable {
   readonly quorate: Cluster;
   /** Root's name and password, once authentication is on. */
   user: string | null = null;
+  /** What `--from` names, if not all members. */
+  from: string[] | null = null;
+  /** Further variables for the commands. */
+  env: Record<string, string> = {};
   readonly #programs: Program[] = [];
 
   private constructor(etcd: Cluster, quorate: Cluster) {
@@ -22,17 +27,30 @@ export class LiveMove implements AsyncDisposable {
     this.quorate = quorate;
   }
 
-  static async start(size: number): Promise<LiveMove> {
+  /** @param command runs etcd, if that is to be another release than our reference */
+  static async start(size: number, command?: ServerCommand, quorateSize = size): Promise<LiveMove> {
     const flags = ['--bcrypt-cost=4'];
-    const etcd = await Cluster.start({ kind: 'etcd', size, flags, readyTimeoutMs: READY_MS });
+    const etcd = await Cluster.start({
+      kind: 'etcd',
+      size,
+      flags,
+      readyTimeoutMs: READY_MS,
+      ...(command && { command }),
+    });
     const quorate = await Cluster.start({ kind: 'quorate', size: 0, flags });
-    for (let number = 1; number <= size; number++) await quorate.prepare(`q${number}`);
+    for (let number = 1; number <= quorateSize; number++) await quorate.prepare(`q${number}`);
     return new LiveMove(etcd, quorate);
   }
 
   /** Of both sides, as clients are given them for the move. */
   get endpoints(): string[] {
     return [...endpointsOf(this.etcd), ...endpointsOf(this.quorate)];
+  }
+
+  /** The shell command with which root runs `quoratectl` on etcd. */
+  onEtcd(words: string): string {
+    const user = this.user === null ? '' : `--user=${this.user}`;
+    return `'${process.execPath}' '${CTL}' ${PATIENCE.join(' ')} --endpoints=${endpointsOf(this.etcd)} ${user} ${words}`;
   }
 
   /** Makes our members from a snapshot of etcd, and starts them. */
@@ -73,7 +91,10 @@ export class LiveMove implements AsyncDisposable {
   }
 
   migrate(command: string, ...rest: string[]): Program {
-    const sides = [`--endpoints=${endpointsOf(this.quorate)}`, `--from=${endpointsOf(this.etcd)}`];
+    const sides = [
+      `--endpoints=${endpointsOf(this.quorate)}`,
+      `--from=${this.from ?? endpointsOf(this.etcd)}`,
+    ];
     const user = this.user === null ? [] : [`--from-user=${this.user}`];
     return this.#ctl(['migrate', command, ...sides, ...user, ...rest]);
   }
@@ -85,10 +106,20 @@ export class LiveMove implements AsyncDisposable {
 
   #ctl(args: readonly string[]): Program {
     const user = this.user === null ? [] : [`--user=${this.user}`];
-    const started = new Program(process.execPath, [CTL, ...PATIENCE, ...user, ...args]);
+    const started = new Program(process.execPath, [CTL, ...PATIENCE, ...user, ...args], {
+      env: { ...process.env, ...this.env },
+    });
     this.#programs.push(started);
     return started;
   }
+}
+
+/** A client that lasts as long as the test. */
+export function open(endpoints: string[], user: string | null = null, callTimeoutMs = 30_000): Client {
+  const [username, password] = user?.split(':') ?? [];
+  const client = connect({ endpoints, callTimeoutMs, ...(username && { auth: { username, password } }) });
+  onTestFinished(() => client.close());
+  return client;
 }
 
 export function endpointsOf({ members }: Cluster): string[] {
@@ -96,8 +127,8 @@ export function endpointsOf({ members }: Cluster): string[] {
 }
 
 /** The shell command that kills the running members. */
-export function killing(cluster: Cluster): string {
-  const pids = cluster.running().map(({ pid }) => pid);
+export function killing(cluster: Cluster, members = cluster.running()): string {
+  const pids = members.map(({ pid }) => pid);
   return pids.length === 0 ? 'true' : `kill -9 ${pids.join(' ')}`;
 }
 

@@ -5,6 +5,7 @@
  * answered. `wiring/running-server.ts` has the order of a stop.
  */
 
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { createGrpcServer, nodeEnv } from '@quorate/grpc-server';
 import { withBoundPort } from './config/advertise.ts';
 import { ownSettings } from './config/cluster-settings.ts';
@@ -32,7 +33,7 @@ import { SimpleTokens } from './services/auth/simple-tokens.ts';
 import { isExpress } from './services/express-calls.ts';
 import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';
 import { withPipeline } from './services/pipeline/pipeline.ts';
-import { createServices } from './services/services.ts';
+import { createServices, type Services } from './services/services.ts';
 import { DescriptorReserve } from './tls/node/descriptor-reserve.ts';
 import type { ServerTls } from './tls/server-tls.ts';
 import { startV2 } from './v2/start.ts';
@@ -100,7 +101,7 @@ async function serve(
       (await (await import('./authority/start.ts')).startAuthority(member, config.setupDir, tls, tls.client));
     // Other members may ask for metrics before there are any.
     let readMetrics = async (): Promise<string> => '';
-    const services = createServices(member, {
+    const ownServices = createServices(member, {
       readMetrics: () => readMetrics(),
       ownStatus: () => ({
         build: world.build ?? '',
@@ -117,7 +118,8 @@ async function serve(
       stopServingOnDefragment: config.stopServingOnDefragment,
       wouldCopyFillDisk: (...copy) => wouldCopyFillDisk(member, ...copy),
     });
-    opened.push(() => services.close());
+    opened.push(() => ownServices.close());
+    const services = member.move.isFollowing ? await relayed(member, ownServices, tls) : ownServices;
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
     checkRunning(member);
     const disk = {
@@ -204,6 +206,14 @@ async function serve(
     for (const close of opened.toReversed()) await closed(close, world);
     throw cause ?? error;
   }
+}
+
+/** Only a restore makes a cluster follow an etcd, so a member that starts otherwise never needs this. */
+async function relayed(member: Member, services: Services, { client }: ServerTls): Promise<Services> {
+  const { withRelay } = await import('./relay/start.ts');
+  const context = (): SecureContext | null =>
+    client && createSecureContext(client.copyCredentials().contexts.dial);
+  return { ...services, handlers: withRelay(member, services.handlers, context) };
 }
 
 /** A member can end during any wait of the start. */

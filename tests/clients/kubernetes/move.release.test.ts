@@ -6,14 +6,14 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { LiveMove } from '../../support/live-move.ts';
 import { hasConda, installFromConda } from '../support/conda.ts';
 import { eventually } from '../support/program.ts';
-import { ControlPlane, type KubernetesObject } from './control-plane.ts';
+import { ControlPlane, KUBERNETES_SERVER, type KubernetesObject } from './control-plane.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const WRITERS = 4;
 
 describe.skipIf(!hasConda() || findEtcd() === null)('the API server of Kubernetes in a live move', () => {
   it('keeps every write, and its watch goes on without a gap', async () => {
-    const binaries = await installFromConda('kubernetes-server=1.34.3');
+    const binaries = await installFromConda(KUBERNETES_SERVER);
     await using move = await LiveMove.start(3);
     const urls = move.endpoints.map((endpoint) => `http://${endpoint}`);
     const plane = await ControlPlane.start(binaries, join(move.etcd.folder, 'plane'), urls);

@@ -58,8 +58,9 @@ export class MergedGets implements UnaryListener {
   }
 
   onError(error: ClientError): void {
-    if (error.status !== 'UNAVAILABLE' && error.status !== 'DEADLINE_EXCEEDED')
-      this.sendSingly(this.gets, error);
+    const wouldFailAlone = error.status === 'UNAVAILABLE' || error.status === 'DEADLINE_EXCEEDED';
+    // A learner serves gets but no transactions, and etcd 3.5 says so with the status UNAVAILABLE.
+    if (!wouldFailAlone || error.code === 'NOT_SUPPORTED_FOR_LEARNER') this.sendSingly(this.gets, error);
     else for (const get of this.gets) get.onError(error);
   }
 }

@@ -4,7 +4,7 @@
  * A page cannot see connections. So an endpoint counts as connected from an answer to `GET /version` until
  * a request to it fails. The same request stands in for pings while streams are open.
  */
-import { GrpcStatus } from '@quorate/proto';
+import { GrpcStatus, services } from '@quorate/proto';
 import { asClientError, type ClientError, connectionFailed, fromStatus, localError } from '../base/errors.ts';
 import type { Settings } from '../base/options.ts';
 import { parseAddress } from '../rpc/address.ts';
@@ -25,6 +25,17 @@ import { FetchStream, type GatewayStream, SocketStream, type StreamHost } from '
 /** The pause after a failed attempt to connect doubles between these. */
 const BACKOFF_MS = { first: 100, last: 2_000 };
 
+const WATCH = services['etcdserverpb.Watch'].Watch.path;
+
+/**
+ * etcd's gateway puts "Bearer" before the token of a WebSocket, and these releases take that for a part of
+ * it.
+ */
+function refusesBearer(version: string): boolean {
+  const [, minor, patch] = (/^3\.(\d+)\.(\d+)/.exec(version) ?? []).map(Number);
+  return minor! < 5 || (minor === 5 && patch! < 32) || (minor === 6 && patch! < 13);
+}
+
 export const gatewayTransport: Transport = (...args) => new GatewayChannel(...args);
 
 class GatewayChannel implements Channel {
@@ -40,6 +51,8 @@ class GatewayChannel implements Channel {
   /** On the clock of `performance.now()`; Infinity during an attempt. */
   private nextAttemptMs = 0;
   private backoffMs = BACKOFF_MS.first;
+  /** From the last answer to `GET /version`. */
+  private version = '';
   private pings: ReturnType<typeof setInterval> | undefined;
 
   constructor(endpoint: string, settings: Settings, onStateChange: () => void) {
@@ -80,6 +93,13 @@ class GatewayChannel implements Channel {
 
   stream({ path }: Method, head: CallHead, listener: StreamListener): ChannelStream {
     const method = this.methodOf(path);
+    if (path === WATCH && head.token !== undefined && refusesBearer(this.version)) {
+      const cause = `etcd ${this.version} takes no token from a browser's WebSocket`;
+      throw fromStatus(
+        GrpcStatus.UNIMPLEMENTED,
+        `${cause}: a watch with authentication needs 3.5.32, 3.6.13 or later`,
+      );
+    }
     const host: StreamHost = {
       post: (body, signal) => this.post(method, body, head, signal),
       // A page cannot set the headers of a WebSocket.
@@ -149,6 +169,7 @@ class GatewayChannel implements Channel {
     try {
       const response = await fetch(`${this.baseUrl}/version`, { signal, cache: 'no-store' });
       const text = await response.text();
+      this.version = /"etcdserver":"([^"]*)"/.exec(text)?.[1] ?? '';
       return response.ok ? null : httpError(response.status, text).message;
     } catch (error) {
       if (signal.aborted) return 'no answer in time';

@@ -14,8 +14,10 @@ import type { Context } from '../context.ts';
 import { badArgs, callErrorText } from '../exit.ts';
 import { interruption, survivingSignals } from '../io/interrupt.ts';
 import { startProgram } from '../io/start-program.ts';
+import { AuthWatch, isSameAuth } from './auth-watch.ts';
 import type { CopyStatus } from './copy.ts';
 import { compareHashes, Follower, failure, hasSameAuth, type Sides } from './follower.ts';
+import { locateMembers, type Members } from './members.ts';
 import { attach, connectSides, settle, statusOf } from './sides.ts';
 
 const HEARTBEAT_MS = 500;
@@ -50,6 +52,7 @@ class Cutover {
   readonly #fence = randomBytes(8).readBigUInt64BE() | 1n;
   /** What has been asked for, whether or not it was answered. */
   #asked: 'nothing' | 'fence' | 'seal' = 'nothing';
+  #authWatch: AuthWatch | undefined;
 
   constructor(context: Context, sides: Sides, signal: AbortSignal) {
     this.#context = context;
@@ -58,26 +61,34 @@ class Cutover {
   }
 
   async run(start: CopyStatus, stopCommand: readonly string[], skipHashCheck: boolean): Promise<void> {
-    const { copy } = this.#sides;
+    const { source, copy } = this.#sides;
     const fence = this.#fence;
     await this.#refuseAlarms();
+    const members = await locateMembers(source);
+    await source.include(members.urls);
     const heartbeat = setInterval(() => void copy.step({ fence }).catch(() => {}), HEARTBEAT_MS);
     try {
-      const cutting = await copy.step({ fence, transition: { phase: Phase.CUTTING, serial: start.serial } });
+      const cutting = await copy.step({
+        fence,
+        transition: { phase: Phase.CUTTING, serial: start.serial, memberUrls: [...members.urls] },
+      });
       using follower = new Follower(this.#sides, cutting.revision, fence, this.#signal);
       await this.#prepare(follower, skipHashCheck);
       const pausedMs = performance.now();
-      const revision = await this.#seal(follower);
+      const sealed = await this.#seal(follower, members);
       follower[Symbol.dispose]();
-      await this.#stopEtcd(stopCommand);
+      await this.#keepingUsers(sealed, () => this.#stopEtcd(stopCommand));
       await copy.step({ fence, transition: { phase: Phase.OPEN } });
       const tookMs = Math.round(performance.now() - pausedMs);
-      this.#context.io.stdout(`Quorate is open at revision ${revision}. Writes paused for ${tookMs} ms.\n`);
+      this.#context.io.stdout(
+        `Quorate is open at revision ${sealed.revision}. Writes paused for ${tookMs} ms.\n`,
+      );
     } catch (error) {
       clearInterval(heartbeat);
       await survivingSignals(this.#context, () => this.#recover(callErrorText(error)));
     } finally {
       clearInterval(heartbeat);
+      this.#authWatch?.[Symbol.dispose]();
     }
   }
 
@@ -108,30 +119,69 @@ class Cutover {
     if (tookMs > this.#context.timeoutMs) throw failure('the copy does not catch up with etcd');
   }
 
-  /** Revisions since the hashes were compared have been checked one by one. @returns the last revision */
-  async #seal(follower: Follower): Promise<number> {
+  /** Revisions since the hashes were compared have been checked one by one. */
+  async #seal(follower: Follower, { ids }: Members): Promise<CopyStatus> {
     const { source, copy } = this.#sides;
     this.#asked = 'fence';
     await source.fence(this.#fence);
     const limit = AbortSignal.timeout(this.#context.timeoutMs);
     const [{ revision }, status] = await Promise.all([source.read(), copy.status(true)]);
+    source.forgetTtls();
     const [wereLeasesSame] = await Promise.all([
       follower.syncLeases(status),
       follower.reach(revision, limit),
     ]);
     if (!wereLeasesSame && !(await follower.syncLeases(await copy.status(true))))
       throw failure('the leases of the two sides differ');
-    const [isAuthSame, last] = await Promise.all([
+    const [isAuthSame, last, members] = await Promise.all([
       hasSameAuth(source, status),
       source.read(),
+      source.members(),
       this.#refuseAlarms(),
     ]);
     if (!isAuthSame) throw failure('users or roles have changed meanwhile');
+    if (members.some(({ id }) => !ids.has(id))) throw failure('etcd has got a new member meanwhile');
     if (last.revision !== revision) throw failure('etcd has taken a write in spite of the fence');
     this.#signal.throwIfAborted();
     this.#asked = 'seal';
-    await copy.step({ fence: this.#fence, transition: { phase: Phase.SEALED, revision } });
-    return revision;
+    return copy.step({ fence: this.#fence, transition: { phase: Phase.SEALED, revision } });
+  }
+
+  /** Copies the users and roles again whenever they change before etcd is gone. */
+  async #keepingUsers(sealed: CopyStatus, stop: () => Promise<void>): Promise<void> {
+    const { source, copy } = this.#sides;
+    const fence = this.#fence;
+    const watch = new AuthWatch(source, sealed);
+    this.#authWatch = watch;
+    const stopped = new AbortController();
+    const stopping = stop().finally(() => stopped.abort());
+    stopping.catch(() => {});
+    let status = sealed;
+    let problem = 'etcd was gone first';
+    while (!stopped.signal.aborted) {
+      try {
+        if (!isSameAuth(watch.latest, status)) {
+          if (status.phase === Phase.SEALED) this.#context.io.stderr('Users or roles have changed.\n');
+          // Whoever finds this cutover dead from here on must not open the copy.
+          status = await copy.step({ fence, transition: { phase: Phase.CUTTING } });
+          await copy.send(fence, [{ auth: await source.authRows(stopped.signal) }]);
+          status = await copy.status();
+        }
+        if (status.phase !== Phase.SEALED && isSameAuth(watch.latest, status)) {
+          status = await copy.step({ fence, transition: { phase: Phase.SEALED, revision: sealed.revision } });
+          this.#context.io.stderr(`They were copied again, as of their revision ${status.authRevision}.\n`);
+        }
+      } catch (error) {
+        if (!stopped.signal.aborted) problem = callErrorText(error);
+      }
+      await sleep(PROBE_MS, undefined, { signal: stopped.signal }).catch(() => {});
+    }
+    await stopping;
+    if (status.phase !== Phase.SEALED || !isSameAuth(watch.latest, status))
+      throw failure(
+        `users or roles changed while etcd was being stopped, and could not be copied (${problem}). ` +
+          'Quorate stays closed, so start etcd again',
+      );
   }
 
   /** What counts is that etcd has stopped serving, and not how the command has ended. */
@@ -141,10 +191,11 @@ class Cutover {
     const child = await startProgram(program, args, { stdio, env: io.env, signal: this.#signal });
     if (typeof child === 'string') throw failure(child);
     const [code] = await once(child, 'exit');
+    const serving = (): string => `etcd still serves at ${this.#sides.source.connectedUrls.join(', ')}`;
     const untilMs = performance.now() + timeoutMs;
     while (await this.#sides.source.isServing()) {
-      if (code !== 0) throw failure(`${program} has failed, and etcd still serves`);
-      if (performance.now() > untilMs) throw failure(`${program} has ended, but etcd still serves`);
+      if (code !== 0) throw failure(`${program} has failed, and ${serving()}`);
+      if (performance.now() > untilMs) throw failure(`${program} has ended, but ${serving()}`);
       await sleep(PROBE_MS);
     }
   }
@@ -157,7 +208,7 @@ class Cutover {
       if (this.#asked === 'seal') {
         let status = await copy.status();
         const isOwn = status.fence === fence && [Phase.CUTTING, Phase.SEALED].some((p) => p === status.phase);
-        if (isOwn) status = await settle(this.#sides, status);
+        if (isOwn) status = await settle(this.#sides, status, this.#authWatch);
         if (status.phase === Phase.OPEN) {
           this.#context.io.stdout('Quorate is open.\n');
           return;

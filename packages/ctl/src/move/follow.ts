@@ -10,6 +10,7 @@ import { loadOfflineApi } from '../commands/offline.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText } from '../exit.ts';
 import { interruption } from '../io/interrupt.ts';
+import { AuthWatch } from './auth-watch.ts';
 import type { CopyStatus } from './copy.ts';
 import { Follower, failure, type Sides } from './follower.ts';
 import { attach, connectSides, liftOldFence, settle, statusOf } from './sides.ts';
@@ -19,8 +20,8 @@ const POLL_MS = 500;
 const REPORT_MS = 5_000;
 /** Comparing very many leases takes at most this share of the time. */
 const SYNC_SHARE = 0.1;
-/** In `--command-timeout`s, after which a cutover without a heartbeat counts as dead. */
-const SILENT_TIMEOUTS = 2;
+/** A cutover without a heartbeat for this long counts as dead. */
+const SILENT_MS = 10_000;
 /** These will not pass by waiting. */
 const LASTING = new Set(['INVALID_ARGUMENT', 'PERMISSION_DENIED', 'UNIMPLEMENTED']);
 
@@ -107,13 +108,17 @@ async function standBy(
 ): Promise<void> {
   let status = first;
   let heardMs = performance.now();
-  while (performance.now() - heardMs < SILENT_TIMEOUTS * context.timeoutMs) {
+  using cleanup = new DisposableStack();
+  let watch: AuthWatch | undefined;
+  while (performance.now() - heardMs < SILENT_MS) {
+    // The command that stops etcd may outlive its cutover.
+    if (status.phase === Phase.SEALED) watch ??= cleanup.use(new AuthWatch(sides.source, status));
     await sleep(POLL_MS, undefined, { signal });
     const { serial } = status;
-    status = await sides.copy.status();
+    status = await statusOf(sides);
     if (status.phase === Phase.FOLLOWING || status.phase === Phase.OPEN) return;
     if (status.serial !== serial) heardMs = performance.now();
   }
-  const { phase } = await settle(sides, status);
+  const { phase } = await settle(sides, status, watch);
   context.io.stderr(`A cutover stopped halfway, and was ${phase === Phase.OPEN ? 'finished' : 'undone'}.\n`);
 }

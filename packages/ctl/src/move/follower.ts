@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { allKeys, type WatchEvent } from '@quorate/client/core';
 import { type Event, Event_EventType, type Init, type MoveLease } from '@quorate/proto';
 import { CommandError, ExitCode } from '../exit.ts';
+import { isSameAuth } from './auth-watch.ts';
 import type { Copy, CopyStatus } from './copy.ts';
 import { hasCode, type Source } from './source.ts';
 
@@ -123,8 +124,7 @@ export class Follower implements Disposable {
 
 /** Every change of a user or role raises the revision, but turning authentication on does not. */
 export async function hasSameAuth(source: Source, status: CopyStatus): Promise<boolean> {
-  const { enabled, authRevision } = await source.client.auth.status();
-  return enabled === status.authEnabled && BigInt(authRevision) === status.authRevision;
+  return isSameAuth(await source.authState(), status);
 }
 
 /**

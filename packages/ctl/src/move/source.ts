@@ -8,25 +8,73 @@
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Client, ClientError, type Header } from '@quorate/client/core';
-import { AlarmRequest_AlarmAction as Action, AlarmType, type MoveRow, services } from '@quorate/proto';
+import { type CallOptions, type Client, ClientError, type Header, type Member } from '@quorate/client/core';
+import {
+  AlarmRequest_AlarmAction as Action,
+  AlarmType,
+  type MoveResponse,
+  type MoveRow,
+  services,
+} from '@quorate/proto';
 import { loadOfflineApi } from '../commands/offline.ts';
 import { download } from '../commands/snapshot.ts';
 
 const { Range } = services['etcdserverpb.KV'];
-const { LeaseLeases } = services['etcdserverpb.Lease'];
+const { LeaseLeases, LeaseTimeToLive } = services['etcdserverpb.Lease'];
 const { Alarm } = services['etcdserverpb.Maintenance'];
 const PARALLEL_CALLS = 64;
 const MAX_LISTINGS = 10;
 const REFUSALS = new Set(['INVALID_ARGUMENT', 'PERMISSION_DENIED', 'UNAUTHENTICATED']);
 
+export type AuthState = Pick<MoveResponse, 'authEnabled' | 'authRevision'>;
+
 export class Source {
-  readonly client: Client;
+  /** Those of `--from`. */
+  readonly givenUrls: readonly string[];
+  client: Client;
+  readonly #connect: (urls: readonly string[]) => Promise<Client>;
+  #urls: readonly string[];
   /** The granted TTLs of the leases that were listed last. etcd tells them only one by one. */
   #ttls = new Map<bigint, bigint>();
 
-  constructor(client: Client) {
+  constructor(
+    client: Client,
+    urls: readonly string[],
+    connect: (urls: readonly string[]) => Promise<Client>,
+  ) {
     this.client = client;
+    this.givenUrls = urls;
+    this.#urls = urls;
+    this.#connect = connect;
+  }
+
+  /** From now on, etcd is asked at these too, and counts as serving while one of them does. */
+  async include(urls: readonly string[]): Promise<void> {
+    const all = [...new Set([...this.#urls, ...urls])];
+    if (all.length > this.#urls.length) [this.#urls, this.client] = [all, await this.#connect(all)];
+  }
+
+  async members(): Promise<readonly Member[]> {
+    return (await this.client.cluster.memberList()).members;
+  }
+
+  /** The id of the member that answers at `url`, or null if none does. */
+  async memberAt(url: string): Promise<bigint | null> {
+    const client = await this.#connect([url]).catch(() => null);
+    if (client === null) return null;
+    try {
+      const status = await unlessGone(client, (signal) => client.maintenance.status({ signal }));
+      return status?.header.memberId ?? null;
+    } catch {
+      return null;
+    } finally {
+      await client.close();
+    }
+  }
+
+  async authState(options?: CallOptions): Promise<AuthState> {
+    const { enabled, authRevision } = await this.client.auth.status(options);
+    return { authEnabled: enabled, authRevision: BigInt(authRevision) };
   }
 
   /** A linearizable read. @param revision fails with COMPACTED if that one is gone */
@@ -54,13 +102,19 @@ export class Source {
     return low;
   }
 
+  /** Makes `leases` ask for each TTL again, since a lease may have been granted anew under its id. */
+  forgetTtls(): void {
+    this.#ttls = new Map();
+  }
+
   /** The granted TTL of every lease. */
   async leases(): Promise<ReadonlyMap<bigint, bigint>> {
     const ttls = new Map<bigint, bigint>();
     const ids = (await this.#leaseIds()).values();
     const work = async (): Promise<void> => {
       for (const id of ids) {
-        const ttl = this.#ttls.get(id) ?? BigInt((await this.client.lease.timeToLive(id)).grantedSec);
+        const ttl =
+          this.#ttls.get(id) ?? (await this.client.call(LeaseTimeToLive, { ID: id }, 'read')).grantedTTL;
         if (ttl > 0n) ttls.set(id, ttl);
       }
     };
@@ -112,22 +166,40 @@ export class Source {
    * @throws Error if neither holds, since a slow etcd would answer later
    */
   async isServing(): Promise<boolean> {
-    const gone = new AbortController();
-    const check = (): void => void (this.client.connection.state === 'failed' && gone.abort());
-    const stop = this.client.onConnectionChange(check);
     try {
-      check();
-      await this.read(0, gone.signal);
-      return true;
+      return (await unlessGone(this.client, (signal) => this.read(0, signal))) !== null;
     } catch (error) {
-      if (gone.signal.aborted) return false;
       // A refusal of the credentials is an answer too.
-      if (error instanceof ClientError && REFUSALS.has(error.status)) return true;
-      throw new Error('etcd neither answers nor is gone; stop or start all of its members', { cause: error });
-    } finally {
-      stop();
+      if (isRefusal(error)) return true;
+      const problem = `etcd neither answers nor is gone (connected: ${this.connectedUrls.join(', ') || 'none'})`;
+      throw new Error(`${problem}; stop or start all of its members`, { cause: error });
     }
   }
+
+  get connectedUrls(): string[] {
+    const { endpoints } = this.client.connection;
+    return endpoints.filter(({ state }) => state === 'connected').map(({ endpoint }) => endpoint);
+  }
+}
+
+/** Resolves with null as soon as none of the client's endpoints takes connections. */
+async function unlessGone<T>(client: Client, call: (signal: AbortSignal) => Promise<T>): Promise<T | null> {
+  const gone = new AbortController();
+  const check = (): void => void (client.connection.state === 'failed' && gone.abort());
+  const stop = client.onConnectionChange(check);
+  try {
+    check();
+    return await call(gone.signal);
+  } catch (error) {
+    if (gone.signal.aborted) return null;
+    throw error;
+  } finally {
+    stop();
+  }
+}
+
+function isRefusal(error: unknown): boolean {
+  return error instanceof ClientError && REFUSALS.has(error.status);
 }
 
 export function hasCode(error: unknown, code: ClientError['code']): boolean {

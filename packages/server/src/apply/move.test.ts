@@ -87,6 +87,22 @@ test('a cutover that was given up can never open the cluster', () => {
   expect(write()).toBe('MEMBER_JOINING');
 });
 
+test('a cutover that goes back from SEALED takes steps again, and cannot open before it has sealed anew', () => {
+  const { to, step, move } = following();
+  const { serial } = move.state;
+  to(Phase.CUTTING, 1n, { memberUrls: ['http://a:1'] });
+  to(Phase.SEALED, 1n);
+  const delayedOrForeign = [to(Phase.CUTTING, 1n, { serial }), to(Phase.CUTTING, 2n, { serial: 0n })];
+  expect(delayedOrForeign).toEqual([OUT_OF_STEP, OUT_OF_STEP]);
+  expect([to(Phase.CUTTING, 1n, { serial: 0n }), to(Phase.OPEN, 1n)]).toEqual(['ok', OUT_OF_STEP]);
+  expect(step({ fence: 1n, leases: [{ id: 5n, ttl: 10 }] })).toBe('ok');
+  expect([to(Phase.SEALED, 1n), to(Phase.OPEN, 1n), move.state.memberUrls]).toEqual([
+    'ok',
+    'ok',
+    ['http://a:1'],
+  ]);
+});
+
 test('only the cutover under way feeds, seals and opens the cluster, which then stays open', () => {
   const { to, step, write } = following();
   to(Phase.CUTTING, 1n);

@@ -2,7 +2,7 @@
  * A live move from etcd, as replicated state. A cluster that was restored to follow changes only by the steps
  * that `ctl migrate` sends, until a cutover opens it for good.
  *
- *     FOLLOWING ──▶ CUTTING ──▶ SEALED ──▶ OPEN
+ *     FOLLOWING ──▶ CUTTING ◀─▶ SEALED ──▶ OPEN
  *         ▲────────────┴───────────┘
  *
  * This state decides which side takes writes: a cutover that is back at FOLLOWING can never reach OPEN, so
@@ -117,13 +117,19 @@ export class Move {
   #transit(transaction: WriteTransaction, fence: bigint, to: MoveTransition): void {
     const from = this.#state;
     const isOwn = from.phase !== Phase.FOLLOWING && fence === from.fence;
+    const urls = {
+      sourceUrls: to.sourceUrls.length > 0 ? to.sourceUrls : from.sourceUrls,
+      memberUrls: to.memberUrls.length > 0 ? to.memberUrls : from.memberUrls,
+    };
     switch (to.phase) {
       case Phase.FOLLOWING:
         if (from.source !== 0n) expect(isOwn);
         else this.#begin(transaction, to.source);
-        this.#save(transaction, { phase: to.phase, source: from.source || to.source });
+        this.#save(transaction, { ...urls, phase: to.phase, source: from.source || to.source });
         return;
       case Phase.CUTTING:
+        // Users can change behind the fence, and the sides are then no longer equal.
+        if (isOwn && to.serial === 0n) break;
         // The serial keeps a delayed request from reviving a cutover whose fence has been lifted.
         expect(from.phase === Phase.FOLLOWING && from.source !== 0n && to.serial === from.serial);
         expect(fence !== 0n && fence !== from.fence);
@@ -134,7 +140,7 @@ export class Move {
       default:
         expect(to.phase === Phase.OPEN && isOwn && from.phase === Phase.SEALED);
     }
-    this.#save(transaction, { phase: to.phase, fence });
+    this.#save(transaction, { ...urls, phase: to.phase, fence });
   }
 
   /** The snapshot's checkpoints go, because renewals at etcd are not seen here. */

@@ -34,7 +34,7 @@ export interface ServedMember
   readonly certificates: CertificateRegister;
   readonly userLimits: UserLimits;
   readonly settings: StoredSettings;
-  readonly move: Pick<Move, 'isFollowing' | 'state'>;
+  readonly move: Pick<Move, 'isFollowing' | 'state' | 'opened'>;
   readonly throttle: Throttle;
   /** Membership changes, leadership transfer and downgrades. */
   readonly cluster: ClusterAdmin;

@@ -1,17 +1,10 @@
 /** A live move from a real etcd, with clients that know both sides, and faults in `follow` and `cutover`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, connect, prefix } from '@quorate/client';
+import { type Client, prefix } from '@quorate/client';
 import { type Cluster, findEtcd } from '@quorate/testing';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { eventually, type Program } from './clients/support/program.ts';
-import { endpointsOf, killing, LiveMove } from './support/live-move.ts';
-
-function open(endpoints: string[], user: string | null = null, callTimeoutMs = 30_000): Client {
-  const [username, password] = user?.split(':') ?? [];
-  const client = connect({ endpoints, callTimeoutMs, ...(username && { auth: { username, password } }) });
-  onTestFinished(() => client.close());
-  return client;
-}
+import { eventually, type Program } from '../clients/support/program.ts';
+import { endpointsOf, killing, LiveMove, open } from '../support/live-move.ts';
 
 /** Writers, a watcher and the holder of a lease, which go on whatever fails. */
 class Users {
@@ -93,8 +86,10 @@ describe.skipIf(findEtcd() === null)('a live move', () => {
     await users.progress();
     const quorate = open(endpointsOf(move.quorate), move.user);
     const expectClosed = async () => {
-      const put = open(endpointsOf(move.quorate)).kv.put('early', 'y', { timeoutMs: 500 });
-      await expect(put).rejects.toMatchObject({ code: expect.not.stringMatching(/USER_EMPTY/) });
+      for (const endpoint of endpointsOf(move.quorate))
+        expect(await retried(() => fetch(`http://${endpoint}/readyz`))).toMatchObject({ ok: false });
+      const answer = await quorate.kv.put('probe', 'y', { timeoutMs: 500 }).catch(() => null);
+      if (answer !== null) expect(answer.header.clusterId).toBe(header.clusterId);
     };
     await expectClosed();
 
@@ -126,7 +121,7 @@ describe.skipIf(findEtcd() === null)('a live move', () => {
     ])
       await retried(() => expect(write()).rejects.toMatchObject({ code: 'CORRUPT_CLUSTER' }));
     await expectClosed();
-    follow = await move.follow('--command-timeout=2s');
+    follow = await move.follow();
     await users.progress();
     await follow.stop('SIGTERM');
     expect(await follow.ended).toBe(0);

@@ -1,0 +1,135 @@
+/**
+ * Passes the calls of clients on to etcd, while this cluster follows it. Clients know both clusters then, and
+ * many of them do not try another endpoint after a refusal, however it is worded.
+ *
+ * Messages pass as they are, with the caller's own token. A call that cannot be passed on goes to the
+ * member's own handler, which turns it away. A member loads this module only if it starts as a follower.
+ */
+import type { SecureContext } from 'node:tls';
+import type { Client, ClientDuplexStream, Metadata, StatusObject } from '@grpc/grpc-js';
+import {
+  type CallContext,
+  type Handler,
+  type HandlerTable,
+  Status,
+  type StreamCall,
+  type StreamListener,
+  type UnaryCall,
+} from '@quorate/grpc-server';
+import { MoveState_Phase as Phase, services } from '@quorate/proto';
+import type { ServedMember } from '../member/views.ts';
+import { isLoginForMove } from '../services/auth/request-tests.ts';
+import { failStream } from '../services/streams.ts';
+import { refuse } from '../services/unary.ts';
+import { asBuffer, RELAYED_HEADER, relayMetadata, Upstream } from './upstream.ts';
+
+/** What programs call. What operators call, such as `member remove`, must not reach etcd by surprise. */
+const RELAYED_PATH = /^\/(etcdserverpb\.(KV|Watch|Lease|Auth)\/|v3lockpb\.|v3electionpb\.)|\/MemberList$/;
+const AUTHENTICATE = services['etcdserverpb.Auth'].Authenticate.path;
+const TOKEN_HEADERS = ['token', 'authorization'];
+const PASSED_HEADERS = [...TOKEN_HEADERS, 'hasleader', 'client-api-version'];
+
+const same = (bytes: Buffer): Buffer => bytes;
+
+/** @param secureContext the member's certificate and authorities, for an etcd that has TLS */
+export function withRelay(
+  member: ServedMember,
+  handlers: HandlerTable,
+  secureContext: () => SecureContext | null,
+): HandlerTable {
+  const { move, auth } = member;
+  const upstream = new Upstream(member.env, secureContext);
+  move.opened.add(() => upstream.close());
+  void member.halted.then(() => upstream.close());
+  const connect = (): Promise<Client | null> => upstream.client(move.state.sourceUrls, move.state.source);
+
+  function isRelayed({ path, metadata, peerCommonName }: CallContext, request: Uint8Array | null): boolean {
+    if (!move.isFollowing || member.ended) return false;
+    const { phase, sourceUrls } = move.state;
+    if (phase === Phase.SEALED || sourceUrls.length === 0) return false;
+    if (metadata.get(RELAYED_HEADER) !== undefined) return false;
+    if (path === AUTHENTICATE) return !isLoginForMove(request!);
+    // A caller's certificate cannot be passed on, so etcd would not know who it is.
+    const hasToken = TOKEN_HEADERS.some((name) => metadata.get(name) !== undefined);
+    return hasToken || !auth.isEnabled || peerCommonName === '';
+  }
+
+  function wrap(handler: Handler): Handler {
+    if (handler.kind === 'stream')
+      return {
+        kind: 'stream',
+        open: (call) => (isRelayed(call, null) ? relayStream(connect(), call) : handler.open(call)),
+      };
+    return {
+      kind: 'unary',
+      handle(request, call) {
+        if (isRelayed(call, request)) void relayUnary(connect(), Buffer.from(request), call);
+        else handler.handle(request, call);
+      },
+    };
+  }
+
+  return new Map(
+    Array.from(handlers, ([path, handler]) => [path, RELAYED_PATH.test(path) ? wrap(handler) : handler]),
+  );
+}
+
+async function relayUnary(
+  connecting: Promise<Client | null>,
+  request: Buffer,
+  call: UnaryCall,
+): Promise<void> {
+  const metadata = metadataOf(call);
+  const client = await connecting;
+  if (client === null) return refuse(call, 'MEMBER_JOINING');
+  const relayed = client.makeUnaryRequest(call.path, same, same, request, metadata, (error, response) => {
+    if (error === null) call.reply(response!);
+    else call.fail(statusOf(error), error.details);
+  });
+  call.onCancel(() => relayed.cancel());
+}
+
+function relayStream(connecting: Promise<Client | null>, call: StreamCall): StreamListener {
+  const metadata = metadataOf(call);
+  call.pause();
+  const opening = connecting.then((client) => {
+    if (client !== null)
+      return connected(client.makeBidiStreamRequest(call.path, asBuffer, same, metadata), call);
+    failStream(call, 'MEMBER_JOINING');
+    return null;
+  });
+  return {
+    onMessage: (message) => void opening.then((stream) => stream?.write(message) === false && call.pause()),
+    onHalfClose: () => void opening.then((stream) => stream?.end()),
+  };
+}
+
+/** Each side is read only as fast as the other takes it. */
+function connected(stream: ClientDuplexStream<Uint8Array, Buffer>, call: StreamCall): typeof stream {
+  stream.on('data', (message: Buffer) => {
+    if (call.write(message)) return;
+    stream.pause();
+    call.onDrain(() => stream.resume());
+  });
+  stream.on('drain', () => call.resume());
+  stream.on('error', (error: StatusObject & Error) => call.end(statusOf(error), error.details));
+  stream.on('end', () => call.end());
+  call.onCancel(() => stream.cancel());
+  call.resume();
+  return stream;
+}
+
+function metadataOf(call: CallContext): Metadata {
+  const metadata = relayMetadata();
+  for (const name of PASSED_HEADERS) {
+    const value = call.metadata.get(name);
+    if (typeof value === 'string') metadata.set(name, value);
+  }
+  return metadata;
+}
+
+/** The library has other codes for a connection that broke, which a client would not recover from. */
+function statusOf({ code, details }: StatusObject): Status {
+  const isBroken = /^(Call cancelled|Received RST_STREAM)/.test(details);
+  return isBroken ? Status.UNAVAILABLE : (code as Status);
+}

@@ -1,0 +1,111 @@
+/** The connection of a following member to a member of etcd. */
+import type { SecureContext } from 'node:tls';
+import { type ChannelCredentials, Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
+import { services, WatchRequest, WatchResponse } from '@quorate/proto';
+import type { Env } from '../env.ts';
+import { ThrottledLog } from '../logging/throttled-log.ts';
+
+/** Marks our calls, so that a URL which leads back to a following member makes no loop. */
+export const RELAYED_HEADER = 'quorate-relayed';
+/** With this header, etcd does not take the name in our certificate for that of the caller. */
+const GATEWAY_HEADER = 'grpcgateway-accept';
+const WATCH = services['etcdserverpb.Watch'].Watch.path;
+const CONNECT_TIMEOUT_MS = 5_000;
+const RETRY_MS = 1_000;
+const LOG_INTERVAL_MS = 60_000;
+const CHANNEL_OPTIONS = {
+  'grpc.max_receive_message_length': -1,
+  // By default, etcd closes a connection that pings more often than every five seconds.
+  'grpc.keepalive_time_ms': 10_000,
+  'grpc.keepalive_timeout_ms': 10_000,
+  'grpc.enable_retries': 0,
+  'grpc.use_local_subchannel_pool': 1,
+};
+
+export const asBuffer = (bytes: Uint8Array): Buffer =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+export function relayMetadata(): Metadata {
+  const metadata = new Metadata();
+  for (const name of [RELAYED_HEADER, GATEWAY_HEADER]) metadata.set(name, 'true');
+  return metadata;
+}
+
+export class Upstream {
+  readonly #env: Env;
+  readonly #secureContext: () => SecureContext | null;
+  readonly #log: ThrottledLog;
+  #client: Client | null = null;
+  #connecting: Promise<void> | null = null;
+  /** When the last attempt failed, or null if it did not. */
+  #failedMs: number | null = null;
+  #isClosed = false;
+
+  constructor(env: Env, secureContext: () => SecureContext | null) {
+    this.#env = env;
+    this.#secureContext = secureContext;
+    this.#log = new ThrottledLog(env, LOG_INTERVAL_MS);
+  }
+
+  /** Null if etcd cannot be reached. After a failure, callers do not wait for the next attempt. */
+  async client(urls: readonly string[], clusterId: bigint): Promise<Client | null> {
+    if (this.#client?.getChannel().getConnectivityState(false) === connectivityState.READY)
+      return this.#client;
+    const failedMs = this.#failedMs;
+    if (failedMs === null || this.#env.monotonicMs() - failedMs >= RETRY_MS)
+      this.#connecting ??= this.#connect(urls, clusterId).finally(() => {
+        this.#connecting = null;
+      });
+    if (failedMs === null) await this.#connecting;
+    return this.#client;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#client?.close();
+    this.#client = null;
+  }
+
+  async #connect(urls: readonly string[], clusterId: bigint): Promise<void> {
+    this.#client?.close();
+    this.#client = null;
+    const dialled: Client[] = [];
+    const dial = async (url: string): Promise<Client> => {
+      const { protocol, host } = new URL(url);
+      const client = new Client(host, this.#credentials(protocol), CHANNEL_OPTIONS);
+      dialled.push(client);
+      // An address such as 127.0.0.1 may lead to another cluster from here than from the operator's machine.
+      if ((await clusterIdAt(client)) !== clusterId) throw new Error(`${url} is a member of another cluster`);
+      return client;
+    };
+    try {
+      const client = await Promise.any(urls.map(dial));
+      if (!this.#isClosed) this.#client = client;
+      this.#failedMs = null;
+    } catch (error) {
+      this.#failedMs = this.#env.monotonicMs();
+      const errors = (error as AggregateError).errors.map(String);
+      this.#log.log('', 'warn', 'cannot pass calls on to etcd, so clients are turned away', { urls, errors });
+    }
+    for (const client of dialled) if (client !== this.#client) client.close();
+  }
+
+  #credentials(protocol: string): ChannelCredentials {
+    if (protocol !== 'https:') return credentials.createInsecure();
+    const context = this.#secureContext();
+    return context === null ? credentials.createSsl() : credentials.createFromSecureContext(context);
+  }
+}
+
+/** Only a watch tells it without a login: even its refusal has a header. A learner serves none. */
+function clusterIdAt(client: Client): Promise<bigint | undefined> {
+  const deadline = Date.now() + CONNECT_TIMEOUT_MS;
+  const stream = client.makeBidiStreamRequest(WATCH, asBuffer, WatchResponse.decode, relayMetadata(), {
+    deadline,
+  });
+  stream.write(WatchRequest.encode({ createRequest: { key: Uint8Array.of(0) } }));
+  return new Promise<bigint | undefined>((resolve, reject) => {
+    stream.on('error', reject).on('end', () => resolve(undefined));
+    stream.once('data', ({ header }: WatchResponse) => resolve(header?.clusterId));
+  }).finally(() => stream.cancel());
+}
