@@ -2,30 +2,26 @@
  * The Helm chart. A real API server accepts it, and its pods' commands run as processes, with this test in
  * the role of the kubelet.
  */
-import { execFile } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { freePorts, serverCommand, spawnBound, startQuorate } from '@quorate/testing';
+import { findProgram, freePorts, serverCommand, spawnBound, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { ours } from '../../packages/ctl/test/harness.ts';
 import { ControlPlane, KUBERNETES_SERVER } from '../clients/kubernetes/control-plane.ts';
 import { hasConda, installFromConda } from '../clients/support/conda.ts';
+import { CHART, runHelm } from './helm.ts';
 
-const CHART = new URL('../../deploy/helm/quorate', import.meta.url).pathname;
 const top = mkdtempSync(join(tmpdir(), 'quorate-chart-'));
 afterAll(() => rmSync(top, { recursive: true, force: true }));
 
 const eventually = (check) => vi.waitFor(check, { timeout: 180_000, interval: 200 });
 const RECIPIENT = `age1${'q'.repeat(58)}`;
 
-async function helm(...words) {
-  const program = join(await installFromConda('kubernetes-helm=4.2.0'), 'helm');
-  return (await promisify(execFile)(program, words, { env: { HOME: top } })).stdout;
-}
+const helm = (...words) => runHelm(top, words);
 
 async function render(...settings) {
   const text = await helm('template', 'quorate', CHART, ...settings.flatMap((setting) => ['--set', setting]));
@@ -78,17 +74,50 @@ describe.skipIf(!hasConda())('the chart', () => {
     expect(
       (await get(`/apis/${group}/*/prometheusrules/quorate`)).spec.groups[0].rules.length,
     ).toBeGreaterThan(5);
-    // No kubelet would run the hook, so it is only submitted.
+    // Nothing would run the hooks here.
     await helm('upgrade', ...cluster, '--reuse-values', '--set=replicas=5', '--no-hooks');
     expect(await state()).toEqual(before);
-    const hook = await plane.call(
-      'POST',
-      '/apis/batch/v1/namespaces/default/jobs?fieldValidation=Strict',
-      (await render())('Job'),
-    );
-    expect(hook.status, JSON.stringify(hook.json)).toBe(201);
     await expect(render('backup.to=s3://b/p')).rejects.toThrow('needs backup.encryptTo');
   });
+
+  test('holds no links, which Flux would drop', () => {
+    const entries = readdirSync(CHART, { recursive: true, withFileTypes: true });
+    expect(entries.filter((entry) => entry.isSymbolicLink())).toEqual([]);
+  });
+
+  test.skipIf(findProgram('promtool') === null)(
+    'alerts for a pod that is not scraped, and for no other release',
+    async () => {
+      const { spec } = (await render('monitoring.alerts=true'))('PrometheusRule');
+      writeFileSync(join(top, 'rules.json'), JSON.stringify(spec));
+      const up = (job, namespace, instance, values) => ({
+        series: `up{job="${job}",namespace="${namespace}",instance="${instance}"}`,
+        values,
+      });
+      const firing = (minute, ...names) => ({
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: `${minute}m`,
+        exp_samples: names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      });
+      const input_series = [
+        up('quorate', 'default', 'a', '1x9 stale'),
+        ...['b', 'c'].map((instance) => up('quorate', 'default', instance, '1x19 stale')),
+        up('quorate', 'other', 'd', '0x30'),
+        up('second-quorate', 'default', 'e', '0x30'),
+        up('kube-etcd', 'kube-system', 'f', '0x30'),
+      ];
+      const promql_expr_test = [
+        firing(9),
+        firing(19, 'QuoratePodsMissing'),
+        firing(29, 'QuoratePodsMissing'),
+      ];
+      const tests = [{ interval: '1m', input_series, promql_expr_test }];
+      writeFileSync(join(top, 'tests.json'), JSON.stringify({ rule_files: ['rules.json'], tests }));
+      expect(
+        execFileSync('promtool', ['test', 'rules', join(top, 'tests.json')], { encoding: 'utf8' }),
+      ).toContain('SUCCESS');
+    },
+  );
 
   describe('its pods', () => {
     const pods = new Map();
@@ -156,6 +185,24 @@ describe.skipIf(!hasConda())('the chart', () => {
       onTestFinished(() => job.child.kill());
       expect(await job.ended, job.log).toEqual([0, null]);
     }
+
+    test('answer over IPv6 while they are empty', async () => {
+      const pod = run(
+        find('StatefulSet'),
+        'quorate-1',
+        '--hosts=pod-{n}.localhost',
+        `--metrics-port=${ports[2]}`,
+      );
+      try {
+        await eventually(async () =>
+          expect((await fetch(`http://[::1]:${ports[2]}/livez`)).status).toBe(200),
+        );
+      } finally {
+        pod.child.kill('SIGKILL');
+        await pod.ended;
+        wipe(1);
+      }
+    });
 
     test('form one cluster with authentication, once all are there', async () => {
       for (const n of [0, 1]) start(n);

@@ -51,7 +51,7 @@ async function main(): Promise<void> {
   // Node would open a debugger to all local users.
   process.on('SIGUSR1', () => {});
   let words = process.argv.slice(2);
-  if (['init', 'join', 'invite', 'readdress', 'recover', 'pod', 'resize'].includes(words[0] ?? '')) {
+  if (['init', 'join', 'invite', 'readdress', 'recover', 'pod', 'resize', 'roll'].includes(words[0] ?? '')) {
     const { runSetupCommand } = await import('./setup/commands.ts');
     if (words.includes('--help')) words = ['--help'];
     else {

@@ -4,6 +4,8 @@ imagePullSecrets: []
 
 # Change this with `helm upgrade`, which adds or removes the members.
 replicas: 3
+# Refuses `kubectl scale`, by a ValidatingAdmissionPolicy. Turn it off if you may create only objects in a namespace.
+guardScale: true
 
 storage:
   size: 10Gi

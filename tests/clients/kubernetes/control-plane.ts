@@ -77,18 +77,27 @@ export class ControlPlane {
     return plane;
   }
 
+  get url(): string {
+    return this.#url;
+  }
+
+  get certificateFile(): string {
+    return join(this.#folder, 'apiserver.crt');
+  }
+
   /** @returns a file with which a program acts as the administrator */
   kubeconfig(): string {
     return this.#write('kubeconfig', plainConfiguration(this.#url));
   }
 
   /** Starts a program that works through the API server: `kube-controller-manager`, `kube-scheduler`. */
-  async startBeside(name: string): Promise<void> {
+  async startBeside(name: string, ...flags: string[]): Promise<void> {
     const [port] = (await freePorts(1)) as [number];
     this.#run(name, [
       `--kubeconfig=${this.kubeconfig()}`,
       `--secure-port=${port}`,
       '--bind-address=127.0.0.1',
+      ...flags,
     ]);
   }
 

@@ -29,7 +29,8 @@ export async function runSetupCommand(
   env: NodeJS.ProcessEnv,
 ): Promise<string | null> {
   const folder = new SetupFolder(setupDirectoryOf(env) ?? noHome());
-  if (command === 'pod' || command === 'resize') return runPodCommand(folder, command, words);
+  if (command === 'pod' || command === 'resize' || command === 'roll')
+    return runPodCommand(folder, command, words);
   if (command === 'recover') {
     await recover(folder, words, env);
     return folder.configFile;

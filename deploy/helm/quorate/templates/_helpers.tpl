@@ -1,5 +1,7 @@
+{{/* A StatefulSet with a name of more than 52 characters gets no pods, because a label of theirs is too long. */}}
 {{- define "quorate.name" -}}
-{{- if contains "quorate" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-quorate{{ end -}}
+{{- $name := ternary .Release.Name (printf "%s-quorate" .Release.Name) (contains "quorate" .Release.Name) -}}
+{{- if gt (len $name) 52 }}{{ trunc 43 $name }}-{{ sha256sum $name | trunc 8 }}{{ else }}{{ $name }}{{ end -}}
 {{- end }}
 
 {{- define "quorate.selector" -}}
@@ -11,7 +13,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.authoritySecret | default (printf "%s-authority" (include "quorate.name" .)) }}
 {{- end }}
 
-{{/* What `quorate pod` and `quorate resize` both need. */}}
+{{/* What `quorate pod`, `resize` and `roll` all need. */}}
 {{- define "quorate.setArguments" -}}
 {{- $name := include "quorate.name" . -}}
 - --hosts={{ $name }}-{n}.{{ $name }}.{{ .Release.Namespace }}.svc
@@ -19,7 +21,6 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "quorate.podSettings" -}}
-automountServiceAccountToken: false
 enableServiceLinks: false
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}

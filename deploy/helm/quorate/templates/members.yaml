@@ -1,12 +1,12 @@
 {{- $name := include "quorate.name" . }}
-{{- if or (lt (int .Values.replicas) 1) (gt (int .Values.replicas) 9) }}{{ fail "replicas must be from 1 to 9" }}{{ end }}
-{{- if and .Values.backup.to (not .Values.backup.encryptTo) }}{{ fail "backup.to needs backup.encryptTo: make a key with `quoratectl backup keygen FILE`" }}{{ end }}
-{{- if and .Values.backup.to (not (hasPrefix "s3://" .Values.backup.to)) }}{{ fail "backup.to must be s3://BUCKET/PREFIX" }}{{ end }}
 # The number stands outside the pods' template, so that changing it restarts none of them.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
+  annotations:
+    # It tells a later installation how many of the volumes belong to members.
+    helm.sh/resource-policy: keep
 data:
   replicas: {{ .Values.replicas | quote }}
 ---
@@ -24,11 +24,16 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  annotations:
+    quorate/replicas: {{ .Values.replicas | quote }}
+    quorate/storage: {{ .Values.storage.size | quote }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
   # After an outage, no pod is ready until a majority of them runs.
   podManagementPolicy: Parallel
+  # A rolling update would end a healthy member while another is down. The job in roll.yaml replaces the pods.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector:
     matchLabels:
       {{- include "quorate.selector" . | nindent 6 }}
@@ -38,6 +43,7 @@ spec:
         {{- include "quorate.selector" . | nindent 8 }}
     spec:
       {{- include "quorate.podSettings" . | nindent 6 }}
+      automountServiceAccountToken: false
       serviceAccountName: {{ .Values.serviceAccountName | default "default" | quote }}
       topologySpreadConstraints:
         - maxSkew: 1

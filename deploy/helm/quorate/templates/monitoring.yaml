@@ -19,5 +19,19 @@ metadata:
   name: {{ include "quorate.name" . }}
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
-  {{- .Files.Get "files/alerts.yml" | nindent 2 }}
+  {{- $own := printf "job=%q, namespace=%q" (include "quorate.name" .) .Release.Namespace }}
+  {{- .Files.Get "files/alerts.yml" | replace `job=~".*(etcd|quorate).*"` $own | replace " by (job" " by (namespace, job" | nindent 2 }}
+    - name: quorate-pods
+      rules:
+        - alert: QuoratePodsMissing
+          # A pod without an address is not scraped, so it has no series that could be 0.
+          expr: (count(up{ {{- $own -}} }) or vector(0)) < {{ .Values.replicas }}
+          for: 3m
+          labels:
+            severity: warning
+            job: {{ include "quorate.name" . }}
+            namespace: {{ .Release.Namespace | quote }}
+          annotations:
+            summary: "Only {{ "{{ $value }}" }} of the {{ .Values.replicas }} pods of {{ include "quorate.name" . }} run."
+            description: See with `kubectl describe pod` why one is Pending.
 {{- end }}

@@ -11,6 +11,7 @@ spec:
   template:
     spec:
       {{- include "quorate.podSettings" . | nindent 6 }}
+      automountServiceAccountToken: false
       restartPolicy: OnFailure
       containers:
         - name: resize
@@ -20,7 +21,10 @@ spec:
             - resize
             {{- include "quorate.setArguments" . | nindent 12 }}
             - --replicas={{ .Values.replicas }}
+            - --former-replicas=$(FORMER_REPLICAS)
           env:
+            - name: FORMER_REPLICAS
+              valueFrom: { configMapKeyRef: { name: {{ include "quorate.name" . }}, key: replicas, optional: true } }
             - { name: QUORATE_DIR, value: /tmp/resize }
           volumeMounts:
             - { name: authority, mountPath: /etc/quorate, readOnly: true }

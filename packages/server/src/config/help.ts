@@ -21,7 +21,7 @@ export function helpText(): string {
     '    Gives the stopped member of init or join a new address, with certificates for it, and starts it.',
     '  quorate recover LOCATION --key-file FILE [--stream NAME] [--to-revision N] [options of init]',
     '    Restores an encrypted backup as a new cluster that the old clients trust, and prints how others join.',
-    '  quorate pod, quorate resize',
+    '  quorate pod, quorate resize, quorate roll',
     '    Keep the members in step with a StatefulSet. The Helm chart runs them.',
     '  quorate config print [FLAGS]',
     '    Prints every setting that a member would run with, and where it comes from.',

@@ -1,4 +1,4 @@
-/** `quorate pod` and `quorate resize`, which the Helm chart runs. */
+/** `quorate pod`, `resize` and `roll`, which the Helm chart runs. */
 import { createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,24 +6,46 @@ import { ConfigError, findFlag, parseValue, UsageError } from '@quorate/server';
 import type { PemPair } from '@quorate/server/pki';
 import type { Flags, SetupFolder } from '../folder.ts';
 import { numberOf, PORTS, parse, text, type Values } from '../options.ts';
-import type { PodSet } from './pod-set.ts';
+import { Kubernetes } from './kubernetes.ts';
+import { MAX_REPLICAS, type PodSet } from './pod-set.ts';
 import { preparePod } from './prepare.ts';
 import { resize } from './resize.ts';
+import { roll } from './roll.ts';
 
 const LIST = { type: 'string', multiple: true, default: [] as string[] } as const;
 const SET = { ...PORTS, hosts: text(''), replicas: text(), 'authority-dir': text('') };
 const POD = { ...SET, name: text(''), 'metrics-port': text('2381'), 'other-host': LIST, flag: LIST };
+const OPTIONS = {
+  pod: POD,
+  resize: { ...SET, 'former-replicas': text('') },
+  roll: {
+    ...SET,
+    statefulset: text(''),
+    'api-host': text(''),
+    'api-port': text('443'),
+    'account-dir': text('/var/run/secrets/kubernetes.io/serviceaccount'),
+  },
+};
 
 /** @returns the configuration file to serve with, or null if the command is done */
 export async function runPodCommand(
   folder: SetupFolder,
-  command: 'pod' | 'resize',
+  command: keyof typeof OPTIONS,
   words: string[],
 ): Promise<string | null> {
-  const { values, lists } = parse(words, command === 'pod' ? POD : SET, 0);
+  const { values, lists } = parse(words, OPTIONS[command], 0);
   const set = podSetOf(values);
   if (command === 'resize') {
-    await resize(folder, set);
+    await resize(folder, set, Number(values['former-replicas']));
+    return null;
+  }
+  if (command === 'roll') {
+    const kubernetes = new Kubernetes(
+      values['api-host']!,
+      numberOf(values, 'api-port', 65_535),
+      values['account-dir']!,
+    );
+    await roll(folder, set, kubernetes, values.statefulset!);
     return null;
   }
   const ordinal = /-(\d+)$/.exec(values.name!)?.[1];
@@ -50,7 +72,7 @@ function podSetOf(values: Values): PodSet {
     return { cert: cert!, key: key! };
   };
   return {
-    replicas: numberOf(values, 'replicas', 9),
+    replicas: numberOf(values, 'replicas', MAX_REPLICAS),
     hosts: values.hosts!,
     clientPort: numberOf(values, 'client-port', 65_535),
     peerPort: numberOf(values, 'peer-port', 65_535),

@@ -2,7 +2,8 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { createServer as createSecureServer, get } from 'node:https';
-import { listenHostOf, type Place, type SetupFolder, urlOf } from '../folder.ts';
+import { isIP } from 'node:net';
+import { type Place, type SetupFolder, urlOf } from '../folder.ts';
 import { ASK_TIMEOUT_MS, hostAt, type PodSet } from './pod-set.ts';
 
 /** An empty pod answers with this status on its peer port. A member never does. */
@@ -30,8 +31,9 @@ export async function answerWhileEmpty(
       metricsPort,
     ],
   ];
-  for (const [server, port] of servers)
-    await once(server.listen(port, listenHostOf(place.host)), 'listening');
+  // A name may stand for an address of either family, and without a host Node listens on both.
+  const host = isIP(place.host) === 0 ? undefined : place.host;
+  for (const [server, port] of servers) await once(server.listen(port, host), 'listening');
   return {
     async [Symbol.asyncDispose]() {
       // Members that dial the peer port may be in the middle of a handshake, which a close would wait for.

@@ -13,7 +13,11 @@ export interface PodSet {
   readonly say: (text: string) => void;
 }
 
-/** `resize` writes the number of members here, so that a pod which is about to go does not join again. */
+export const MAX_REPLICAS = 9;
+/**
+ * `resize` writes the number of members here, so that a pod which is about to go does not join again. `roll`
+ * deletes it once those pods are gone, since the volumes may be installed with another number later.
+ */
 export const REPLICAS_KEY = '/quorate/replicas';
 export const ASK_TIMEOUT_MS = 3_000;
 const RETRY_MS = 500;

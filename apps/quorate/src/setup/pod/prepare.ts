@@ -84,7 +84,9 @@ async function joinAs(
     (await client.kv.get(REPLICAS_KEY, { timeoutMs: ASK_TIMEOUT_MS }))?.text ?? set.replicas,
   );
   if (pod.ordinal >= replicas)
-    throw new NotYet(`it is to have ${replicas} members, which leaves out this pod`);
+    throw new NotYet(
+      `it is to have ${replicas} members, which leaves out this pod. To change that, run \`helm upgrade\` with the replicas that you want`,
+    );
   const { members } = await client.cluster.memberList();
   // That member has voted and stored entries, and has forgotten both. It must never come back under its id.
   const former = members.find(({ name, peerUrls }) => name !== '' && peerUrls.includes(peerUrl));

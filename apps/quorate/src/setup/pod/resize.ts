@@ -9,8 +9,11 @@ import { hostAt, ordinals, type PodSet, REPLICAS_KEY, untilDone } from './pod-se
 /**
  * Runs before the StatefulSet changes. It removes the members whose pods are about to go, one at a time and
  * while they still run, so that even a step from three members to one keeps a quorum.
+ * @param formerReplicas what the StatefulSet has so far, if that is known
  */
-export async function resize(folder: SetupFolder, set: PodSet): Promise<void> {
+export async function resize(folder: SetupFolder, set: PodSet, formerReplicas: number): Promise<void> {
+  // Such an upgrade needs no quorum, since it may be what mends the cluster.
+  if (formerReplicas === set.replicas) return set.say('The number of members stays.');
   const hosts = ordinals(set.replicas).map((ordinal) => hostAt(set, ordinal));
   const isUnknown = (host: string): Promise<boolean> =>
     lookup(host).then(
@@ -33,11 +36,7 @@ export async function resize(folder: SetupFolder, set: PodSet): Promise<void> {
     return ordinal >= set.replicas && host === hostAt(set, ordinal);
   };
   await untilDone(set, async () => {
-    await client.kv.put(REPLICAS_KEY, String(set.replicas)).catch(async (error: unknown) => {
-      // A full store must not hold up an upgrade that keeps the number, since that may raise the quota.
-      const stored = (await client.kv.get(REPLICAS_KEY))?.text;
-      if (Number(stored ?? (await client.cluster.memberList()).members.length) !== set.replicas) throw error;
-    });
+    await client.kv.put(REPLICAS_KEY, String(set.replicas));
     const surplus = (await client.cluster.memberList()).members.filter(isSurplus);
     for (const { id, name } of surplus) {
       await removeMember(client, id);
