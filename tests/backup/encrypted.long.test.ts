@@ -141,7 +141,11 @@ test('endpoint status and doctor show a backup that fails, until it works again'
   const json = async (command) =>
     JSON.parse((await ctl(`--endpoints=${server.endpoint} ${command} -w json`)).stdout);
   const state = async () => (await json('endpoint status'))[0].Backup;
-  const findings = async () => (await json('doctor')).findings.filter(({ check }) => check === 'backups');
+  // The test has only one disk.
+  const findings = async () =>
+    (await json('doctor')).findings.filter(
+      ({ check, problem }) => check === 'backups' && !problem.includes('same disk as the data'),
+    );
   await eventually(async () => expect(await state()).toBe('ok'));
   expect(await findings()).toEqual([]);
   linkTo(`${location}.file`);
