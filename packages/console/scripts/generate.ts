@@ -15,6 +15,8 @@ const { output } = (await build({
   base: './',
   logLevel: 'warn',
   resolve: { conditions: ['@quorate/source', ...defaultClientConditions] },
+  // protobufjs's `long` tries WebAssembly and does without it, but Firefox would report the attempt.
+  define: { WebAssembly: 'undefined' },
   build: {
     write: false,
     // The first releases that have `Uint8Array.fromBase64` and `RegExp.escape`, which the client needs.

@@ -149,7 +149,7 @@ describe.skipIf(CHROMIUM === null)('in Chromium', () => {
     await tab.sees('2 / 3');
   });
 
-  test('ctl console on a cluster from init revokes a certificate, and goes on with another member', async () => {
+  test('ctl console on a cluster from init revokes only the chosen certificate, and goes on with another member', async () => {
     const ports = await freePorts(7);
     const place = (name: string, at: number) => [
       ...['--host=127.0.0.1', `--name=${name}`],
@@ -169,6 +169,14 @@ describe.skipIf(CHROMIUM === null)('in Chromium', () => {
     await tab.click('Revoke', tab.row('visitor'));
     await tab.confirm('Revoke');
     await tab.sees('Revoked', tab.row('visitor'));
+    await tab.click('Turn authentication off');
+    await tab.confirm('Turn it off');
+    await tab.click('Turn it on');
+    await tab.answer('Turn it on');
+    await tab.sees('Turn authentication off');
+    await tab.go('access/certificates');
+    await tab.sees('Valid', tab.row('root'));
+    expect(await tab.row('Revoked').count()).toBe(1);
 
     await tab.go('cluster');
     await tab.sees('1 may fail without an outage');

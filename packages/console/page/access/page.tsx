@@ -1,9 +1,10 @@
 /** Access: users, roles, what follows from them, and quotas. */
-import { type Auth, toBytes } from '@quorate/client/web';
+import { type Auth, isUnsupported, toBytes } from '@quorate/client/web';
 import type { VNode } from 'preact';
+import { errorText } from '../lib/errors.ts';
 import { t } from '../lib/preferences.ts';
 import { logIn, mayAdminister, session } from '../lib/session.ts';
-import { ask } from '../ui/dialog.tsx';
+import { ask, tell } from '../ui/dialog.tsx';
 import { Button, Notice, PageHead, Tabs } from '../ui/parts.tsx';
 import { Certificates } from './certificates.tsx';
 import { NewPassword, passwordOf } from './change.tsx';
@@ -30,7 +31,9 @@ export function AccessPage(): VNode {
       {!isAuthEnabled && (
         <Notice
           tone="warning"
-          action={mayAdminister() && <Button onClick={askEnable}>{t('Turn it on', '开启认证')}</Button>}
+          action={
+            mayAdminister() && <Button onClick={() => void askEnable()}>{t('Turn it on', '开启认证')}</Button>
+          }
         >
           <strong>{t('Authentication is off.', '认证未开启。')}</strong>{' '}
           {t('Whoever reaches a member may do everything.', '任何能访问成员的人都可以执行所有操作。')}
@@ -49,7 +52,39 @@ export function AccessPage(): VNode {
   );
 }
 
-function askEnable(): void {
+/** In a cluster that issues certificates, root needs no password, and adding it anew would revoke them. */
+async function askEnable(): Promise<void> {
+  try {
+    const { authority } = await session().client.certificates.list();
+    if (authority === null) askEnableWithPassword();
+    else askEnableWithCertificates();
+  } catch (error) {
+    if (isUnsupported(error)) askEnableWithPassword();
+    else tell(errorText(error));
+  }
+}
+
+function askEnableWithCertificates(): void {
+  ask({
+    title: t('Turn authentication on?', '开启认证？'),
+    body: (
+      <p>
+        {t(
+          "From then on, every client has only the rights of its certificate's user. Each member holds a certificate for root.",
+          '此后每个客户端仅拥有其证书所属用户的权限。每个成员都持有一份 root 的证书。',
+        )}
+      </p>
+    ),
+    action: t('Turn it on', '开启认证'),
+    isDangerous: true,
+    async run() {
+      await session().client.auth.enable();
+      return t('Authentication is on.', '认证已开启。');
+    },
+  });
+}
+
+function askEnableWithPassword(): void {
   ask({
     title: t('Turn authentication on?', '开启认证？'),
     body: (

@@ -144,7 +144,7 @@ function askImport(keys: readonly ExportedKey[], plan: Plan, warning = ''): void
     run: (_, progress) =>
       run(progress).catch((cause: unknown) => {
         const why = cause === progress.signal.reason ? t('It was stopped.', '已停止。') : errorText(cause);
-        const next = t('Import goes on with the rest.', '再次点击“导入”可继续。');
+        const next = t('Choose Import to write the rest.', '再次点击“导入”可继续。');
         throw new Error(`${why} ${written()} ${next}`, { cause });
       }),
   });
