@@ -2,11 +2,19 @@
 import type { Namespace } from '@quorate/client';
 import { fromStatus, Kv, localError } from '@quorate/client/internal';
 import type { RecipeClient } from '@quorate/client/recipes';
+import type { TxnRequest, TxnResponse } from '@quorate/proto';
 
 export const RUNNERS = ['the member', 'the client'] as const;
 export type Runner = (typeof RUNNERS)[number];
 
 const UNIMPLEMENTED = 12;
+
+/** etcd leaves them out of a read of keys only. */
+function dropLeases({ success = [] }: Partial<TxnRequest>, { responses = [] }: Partial<TxnResponse>): void {
+  for (const [at, { responseRange }] of responses.entries())
+    if (success[at]?.requestRange?.keysOnly)
+      for (const kv of responseRange?.kvs ?? []) Object.assign(kv, { lease: 0n });
+}
 
 export class Program implements RecipeClient {
   readonly kv: Kv;
@@ -31,6 +39,8 @@ export class Program implements RecipeClient {
         if (runner === 'the client' && method.name === 'Run')
           throw fromStatus(UNIMPLEMENTED, 'unknown service');
         const answer = await this.#alive(() => keys.kv.rpc.unary(method, request, ...rest));
+        if (runner === 'the client')
+          dropLeases(request as Partial<TxnRequest>, answer as Partial<TxnResponse>);
         this.onAnswer(method.name, request, answer);
         return answer;
       },

@@ -5,7 +5,6 @@ import { type Job, Queue } from '@quorate/client/recipes';
 import { expect } from 'vitest';
 import { checkJobs, checkQueue, type SeenDelivery } from './checkers.ts';
 import { Program } from './program.ts';
-import { eventually } from './support.ts';
 import { type Bed, now, TTL_SEC, type Workload } from './workload.ts';
 
 const DELAY_MS = 500;
@@ -122,9 +121,10 @@ export function workerWorkload({ client, random, producers, consumers }: Bed): W
     await sleep(300);
   });
   producers.add(1, async () => {
-    const id = `named-${next++}`;
+    const id = `named-${named.length}`;
+    // After an error, the next round pushes the same id again.
     for (const _ of [1, 2]) {
-      await eventually(() => queue.push(id, { id }));
+      await queue.push(id, { id });
       await sleep(200);
     }
     named.push(id);
@@ -166,7 +166,13 @@ export function workerWorkload({ client, random, producers, consumers }: Bed): W
     async drained() {
       expect(await queue.stats()).toMatchObject(EMPTY);
       const committed = (await client.kv.range(prefix('work/'))).kvs;
-      stored = [...named, ...committed.map(({ name }) => name.slice('work/'.length))];
+      // The last push may have happened although it has failed.
+      const last = `named-${named.length}`;
+      stored = [
+        ...named,
+        ...(handled.has(last) ? [last] : []),
+        ...committed.map(({ name }) => name.slice('work/'.length)),
+      ];
       for (const job of stored) {
         const count = (await effects.kv.get(job))?.text.length ?? 0;
         if (count !== 1) violations.push(`${count} effects: ${job}`);

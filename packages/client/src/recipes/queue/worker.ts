@@ -283,7 +283,7 @@ export class Worker<Value> {
     const folder = `${steps.root}claims/`;
     const known = new Set(Array.from(runs, ({ claimed }) => folder + claimed.position));
     const release = async (): Promise<void> => {
-      const { kvs } = await steps.client.kv.range(prefix(folder), { keysOnly: true });
+      const { kvs } = await steps.client.kv.range(prefix(folder));
       const settlements = kvs
         .filter((claim) => claim.lease === lease && !known.has(claim.name))
         .map(({ name, modRevision }) => ({

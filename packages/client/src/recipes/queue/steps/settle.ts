@@ -22,7 +22,8 @@ export function* settle(plan: Plan, all: readonly QueueSettlement[]): Reading<vo
   if (!settlements.every(({ position }) => POSITION.test(position)))
     throw new Refusal('got an invalid receipt');
   const found = yield* readEach(settlements, ({ position }) => [
-    one(`claims/${position}`),
+    // etcd leaves out the lease unless the value is asked for.
+    one(`claims/${position}`, 'values'),
     one(`notes/${position}`, 'values'),
   ]);
   result.isUnfinished = (yield* hasFormerItem(settlements)) && (yield* migrate(plan)) > 0;
