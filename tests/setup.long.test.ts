@@ -30,6 +30,7 @@ describe('a cluster from init and join', () => {
     first = quorate('a', 'init', ...place('a'), `--invite-port=${ports[10]}`, `--backup-to=${top}/backup`);
     commands = await first.joinCommands();
     expect(commands).toHaveLength(2);
+    await first.says('open the console with `quoratectl console`');
     expect((await ctl('a', 'put key value')).stdout).toBe('OK\n');
     expect((await ctl('a', 'auth status')).stdout).toContain('Authentication Status: true');
     expect(statSync(join(top, 'a/pki/peer-ca.key')).mode & 0o777).toBe(0o600);

@@ -62,6 +62,13 @@ export function certificateHandlers(
     throw new NotReadyError('this cluster has no authority of its own, since `quorate init` did not make it');
   }
 
+  function requireFeature(): void {
+    if (!member.hasFeature('certificates'))
+      throw new NotReadyError(
+        'this needs feature level 2: upgrade all members, and lift --hold-feature-level',
+      );
+  }
+
   function describe(test: (certificate: Certificate) => boolean): Init<WireCertificate>[] {
     return knownCertificates(member)
       .filter(test)
@@ -124,6 +131,7 @@ export function certificateHandlers(
       };
     }),
     route(Quorate.CertificateRevoke, async ({ id, certificate, user }, propose) => {
+      requireFeature();
       const target = targetOf(id, certificate, user);
       await propose({ kind: 'certificate-revoke', target });
       const isTarget = (each: Certificate): boolean =>
@@ -133,8 +141,7 @@ export function certificateHandlers(
     route(Quorate.AuthorityRotate, async ({ finish }, propose) => {
       if (authority().trust().isExternal)
         throw new NotReadyError("this cluster's authorities are kept in a Secret, which it cannot replace");
-      if (!member.hasFeature('certificates'))
-        throw new NotReadyError('not all members run a release that can rotate authorities');
+      requireFeature();
       const rotation = finish ? endOf(member, authority()) : await beginningOf(member, authority());
       if (rotation === null) return {};
       await propose({ kind: 'rotation', rotation });
