@@ -11,6 +11,11 @@ export function newClusterName(env: Env, replaced: Uint8Array | null): string {
     : `recovered-${Buffer.from(replaced).toString('hex')}-${unique}`;
 }
 
+/** Whether the name is one of `newClusterName`. */
+export function isNewClusterName(clusterName: string): boolean {
+  return /^imported-[\da-f]{16}$/.test(clusterName) || replacedBy(clusterName) !== null;
+}
+
 /** The hash of the cluster that the one of this name replaces, or null. */
 export function replacedBy(clusterName: string): Uint8Array | null {
   const hex = /^recovered-([\da-f]{32})-[\da-f]{16}$/.exec(clusterName)?.[1];

@@ -108,7 +108,8 @@ export async function recoverCluster(survivor: ClusterOptions, target: RecoveryT
 function emptyStorageOf(target: RecoveryTarget): NodeStorage {
   const storage = storageOf(target);
   if (target.dir !== undefined && isUsedFolder(target.dir)) {
-    throw new Error(`${target.dir} is the folder of a node already: a new cluster needs a new one`);
+    const hint = 'a new cluster needs a new one, also after an attempt that has failed';
+    throw new Error(`${target.dir} is the folder of a node already: ${hint}`);
   }
   return storage;
 }
@@ -171,7 +172,7 @@ function* entriesToKeep(settings: ClusterSettings, recovered: Recovered): Genera
   }
 }
 
-/** The name is returned only afterwards, so a folder that a crash has left unfinished is not started. */
+/** The term is saved last, so that `checkInheritedLog` refuses a folder that a crash has left unfinished. */
 async function found(
   { peers, clusterName }: NewCluster,
   storage: NodeStorage,
@@ -196,7 +197,8 @@ async function found(
       await save({ entries });
       [entries, bytes] = [[], 0];
     }
-    await save({ entries, hardState: { term: TERM, vote: NONE, commit: index } });
+    await save({ entries });
+    await save({ hardState: { term: TERM, vote: NONE, commit: index } });
   } finally {
     await storage.close();
   }

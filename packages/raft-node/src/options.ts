@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { NodeId } from '@quorate/raft';
 import { ELECTION_TICKS } from './clock.ts';
-import { replacedBy } from './cluster-name.ts';
+import { isNewClusterName, replacedBy } from './cluster-name.ts';
 import { MAX_MACHINE_VERSION } from './control.ts';
 import type { Env } from './env.ts';
 import type { AnyMachine, Codec, SnapshotContent, StateMachine } from './machine.ts';
@@ -85,6 +85,8 @@ export interface Settings extends ClusterSettings {
   readonly machine: AnyMachine;
   /** The version that the machine declares. */
   readonly version: number;
+  /** Whether `importSnapshot` or `recoverCluster` has written this node's first log. */
+  readonly inheritsLog: boolean;
   readonly codec: Codec<unknown>;
   readonly timeoutTicks: number;
   readonly snapshotAfterBytes: number;
@@ -120,6 +122,7 @@ export function settingsOf(options: AnyOptions): Settings {
     ...settings,
     machine,
     version,
+    inheritsLog: isNewClusterName(options.clusterName ?? '') && settings.founders[0]!.id === settings.id,
     codec: codecOf(options),
     timeoutTicks: Math.ceil(numberOf(options, 'requestTimeoutMs') / settings.tickMs),
     snapshotAfterBytes: numberOf(options, 'snapshotAfterBytes'),

@@ -101,24 +101,29 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
 
   /**
    * Takes a snapshot with every command that was acknowledged before the call, and copies it for
-   * `importSnapshot`. The time limit does not cover the copying.
+   * `importSnapshot`. A `timeoutMs` covers the copying too, whereas the node's `requestTimeoutMs` does not.
    * @param destination a file, which is replaced once the new one is whole and synced, or a stream to end
    */
   async exportSnapshot(destination: string | Writable, options?: RequestOptions): Promise<void> {
     checkDestination(destination);
-    await this.#pursueAfterRead(() => this.#snapshotGoal(), options);
-    const { settings, snapshots, signal: stopped } = this.#replica;
-    stopped.throwIfAborted();
-    const signal = AbortSignal.any([stopped, options?.signal ?? stopped]);
-    const { meta, data } = snapshots.newest!;
-    const copied = settings.storage.readSnapshot(meta.index, (content) =>
-      writeExport(destination, data, content, signal),
+    // Nobody ticks this request, so only the caller's own time limit and signal end it.
+    const request = this.#begin(options);
+    request.mayTakeEffect = true;
+    const ended = new AbortController();
+    const { signal: stopped } = this.#replica;
+    const fail = (error: unknown): void => request.reject(stopped.aborted ? stopped.reason : error);
+    // A stream may fail while the snapshot is being taken, which would end the process without a listener.
+    if (typeof destination !== 'string') destination.on('error', fail);
+    const exported = this.#export(destination, { ...options, signal: ended.signal }).then(
+      () => request.resolve(undefined),
+      fail,
     );
-    this.#replica.track(copied.catch(() => {}));
-    await copied.catch((cause: unknown) => {
-      stopped.throwIfAborted();
-      throw signal.aborted ? new RaftNodeError('ABORTED', 'the export was aborted', { cause }) : cause;
-    });
+    try {
+      await request.promise;
+    } finally {
+      ended.abort();
+      await exported;
+    }
   }
 
   /** This node's own view, which may be out of date unless it follows a `read`. */
@@ -153,6 +158,22 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
       attempt: () => this.#replica.raft.proposeConfChange(toConfChange(change)).accepted,
     };
     return this.#pursueAfterRead(() => goal, options);
+  }
+
+  async #export(
+    destination: string | Writable,
+    options: RequestOptions & { signal: AbortSignal },
+  ): Promise<void> {
+    await this.#pursueAfterRead(() => this.#snapshotGoal(), options);
+    const { settings, snapshots, signal: stopped } = this.#replica;
+    const signal = AbortSignal.any([stopped, options.signal]);
+    signal.throwIfAborted();
+    const { meta, data } = snapshots.newest!;
+    const copied = settings.storage.readSnapshot(meta.index, (content) =>
+      writeExport(destination, data, content, signal),
+    );
+    this.#replica.track(copied.catch(() => {}));
+    await copied;
   }
 
   #snapshotGoal(): Goal {

@@ -43,6 +43,18 @@ export function* replay(
 }
 
 /**
+ * The only founder of a cluster needs nobody's vote, so it would serve whatever part of the state it has as
+ * the whole. The term is the last thing that is written for it.
+ */
+export function checkInheritedLog({ inheritsLog, id }: Settings, { hardState }: Recovered): void {
+  if (!inheritsLog || (hardState?.term ?? 0) > 0) return;
+  throw new Error(
+    `node ${id} founds its cluster, but its folder is not one that \`importSnapshot\` or \`recoverCluster\` ` +
+      'has finished: check `dir`, repeat that call with a new folder, or replace the node if it has lost its own',
+  );
+}
+
+/**
  * Asks the machine which commands it has stored itself. It only ever gets commands that are in this node's
  * log. If it has more, it belongs to another history, and skipping commands for it would lose them.
  */

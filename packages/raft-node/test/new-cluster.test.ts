@@ -42,6 +42,15 @@ test('a machine on disk gets none of its commands twice', async () => {
   expect(valuesOf(world, 1n)).toEqual(range(1, 6));
 });
 
+test('a founder that has lost its folder does not begin again with an empty state', async () => {
+  const world = await World.running();
+  await fill(world, 1n, [1]);
+  await stopAll(world);
+  await world.recover(1n);
+  world.storages.delete(1n);
+  await expect(world.start(1n)).rejects.toThrow('its folder is not one that');
+});
+
 test('the old nodes are stopped before they can elect a leader', async () => {
   const world = await World.running();
   const old = { ...world.cluster, clusterName: '' };

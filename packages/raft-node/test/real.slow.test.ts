@@ -1,8 +1,16 @@
 /** Nodes in this process, with real folders and sockets. */
-import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash, randomUUID } from 'node:crypto';
+import {
+  createWriteStream,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
+import { PassThrough, Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { FileStorage, importSnapshot, recoverCluster, startRaftNode } from '@quorate/raft-node';
 import { TestCertificate } from '@quorate/testing';
@@ -117,7 +125,10 @@ describe('the folder', () => {
     await expect(start({ ...options, ...other })).rejects.toThrow(/belongs to node 1 .* but this is node 2/);
     await expect(start({ ...options, clusterName: 'other' })).rejects.toThrow('must stay as they were');
     await start(options);
-    await expect(start(options)).rejects.toMatchObject({ code: 'LOCKED' });
+    await expect(start(options)).rejects.toMatchObject({
+      code: 'LOCKED',
+      message: expect.stringContaining('is in use by a node that is running'),
+    });
   });
 
   test('is refused without its log', async () => {
@@ -140,7 +151,61 @@ describe('the folder', () => {
   });
 });
 
+describe('an export', () => {
+  async function alone() {
+    const node = await start({ id: 1n, peers: await loopbackPeers(1) });
+    await node.propose({ key: 0, value: 1 });
+    return node;
+  }
+
+  test('rejects with the error of a stream that fails before the snapshot is taken', async () => {
+    const node = await alone();
+    const stream = createWriteStream(join(temporaryFolder(), 'missing/backup'));
+    node.machine.snapshot = async () => {
+      await expect.poll(() => stream.closed).toBe(true);
+      return Buffer.of();
+    };
+    await expect(node.exportSnapshot(stream)).rejects.toMatchObject({ code: 'ENOENT' });
+    expect(await node.propose({ key: 0, value: 2 })).toBe(1);
+  });
+
+  test.each(['TIMEOUT', 'ABORTED', 'STOPPED'])('to a stream that stalls ends with %s', async (code) => {
+    const [node, controller] = [await alone(), new AbortController()];
+    await node.snapshot();
+    const interrupt = { ABORTED: () => controller.abort(), STOPPED: () => node.stop() }[code];
+    const stalled = new Writable({ write: () => void interrupt?.() });
+    const options = interrupt ? { signal: controller.signal } : { timeoutMs: 500 };
+    await expect(node.exportSnapshot(stalled, options)).rejects.toMatchObject({ code });
+  });
+
+  test('deletes what a crash has left of an earlier one, and nothing else', async () => {
+    const [node, folder] = [await alone(), temporaryFolder()];
+    const [left, foreign, growing] = ['a', 'a.b', 'a'].map((name) => `${name}.${randomUUID()}.unfinished`);
+    for (const name of [left, foreign, growing]) writeFileSync(join(folder, name), 'part');
+    for (const name of [left, foreign]) utimesSync(join(folder, name), 1, 1);
+    await node.exportSnapshot(join(folder, 'a'));
+    expect(readdirSync(folder).sort()).toEqual(['a', foreign, growing].sort());
+  });
+});
+
 describe('a new cluster', () => {
+  test.each([1, 2, 3])('does not start from a folder whose import broke off at write %i', async (broken) => {
+    const [folder, [first, second]] = [temporaryFolder(), await loopbackPeers(2)];
+    const [file, dir] = [join(folder, 'backup'), join(folder, 'restored')];
+    const node = await start({ id: 1n, peers: [first] });
+    await node.propose({ key: 0, value: 1 });
+    await node.exportSnapshot(file);
+    const storage = new FileStorage(dir);
+    const save = storage.save.bind(storage);
+    let writes = 0;
+    storage.save = (step, done) => (++writes === broken ? done(new Error('no room')) : save(step, done));
+    await expect(importSnapshot(file, { ...second, storage })).rejects.toThrow('no room');
+    // An operator who has not got the name finds it in the refusal.
+    const options = { id: 2n, peers: [second], dir };
+    const [clusterName] = await start(options).catch(({ message }) => /imported-\w+/.exec(message));
+    await expect(start({ ...options, clusterName })).rejects.toThrow('has finished');
+  });
+
   test('is made from an export, which has every acknowledged command', async () => {
     const [folder, [first, second, third, fourth]] = [temporaryFolder(), await loopbackPeers(4)];
     const [one, two] = await Promise.all([1n, 2n].map((id) => start({ id, peers: [first, second] })));

@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { writeDurably } from './durable-file.ts';
+import { removeUnfinished, writeDurably } from './durable-file.ts';
 import { decodeRecords, encodeRecords } from './snapshot-file.ts';
 
 export function checkDestination(destination: string | Writable): void {
@@ -10,15 +10,17 @@ export function checkDestination(destination: string | Writable): void {
   if (!isUsable) throw new TypeError('a snapshot is exported to the path of a file, or to a writable stream');
 }
 
-export function writeExport(
+export async function writeExport(
   destination: string | Writable,
   data: Uint8Array,
   content: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<void> {
   const records = encodeRecords(data, content);
-  if (typeof destination === 'string') return writeDurably(destination, records, signal);
-  return pipeline(records, destination, { signal });
+  if (typeof destination !== 'string') return pipeline(records, destination, { signal });
+  // A leftover that cannot be deleted is no reason to go without a backup.
+  await removeUnfinished(destination).catch(() => {});
+  await writeDurably(destination, records, signal);
 }
 
 /** Lends the node's own record and the machine's content, once the whole file has passed its checksums. */

@@ -11,7 +11,7 @@
 import { open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { CompactedError, type Entry, type SaveStep, type Snapshot, type SnapshotMeta } from '@quorate/raft';
-import { nodeDisk, openWal, type Wal, type WalDone, WalMetadataError } from '@quorate/wal';
+import { DiskError, nodeDisk, openWal, type Wal, type WalDone, WalMetadataError } from '@quorate/wal';
 import type { NodeStorage, Recovered } from '../storage.ts';
 import { UNFINISHED, writeDurably } from './durable-file.ts';
 import { decodeRecords, encodeRecords } from './snapshot-file.ts';
@@ -50,6 +50,9 @@ export class FileStorage implements NodeStorage {
       metadata: Buffer.from(identity),
       mustExist: wasUsed,
     }).catch((error: unknown) => {
+      if (error instanceof DiskError && error.code === 'LOCKED') {
+        error.message = `${this.#dir} is in use by a node that is running: ${error.message}`;
+      }
       if (!(error instanceof WalMetadataError)) throw error;
       const owner = Buffer.from(error.found).toString();
       const hint = '`id`, `peers` and `clusterName` must stay as they were at the first start';
