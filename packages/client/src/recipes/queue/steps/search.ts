@@ -8,6 +8,7 @@ const SMALL_RANGE = 64;
 /** One step passes so many delayed items at most. The cursor keeps its progress. */
 const MAX_PASSED = 1_024;
 const MARKS = ['claims', 'ready', 'resting'];
+const FOLDERS = ['jobs', ...MARKS];
 const NO_LIMIT = Number.MAX_SAFE_INTEGER;
 
 export interface Candidate {
@@ -56,11 +57,12 @@ export function* search(cursor: string, wanted: number): Reading<Search> {
 
 /** The items that have come back after the cursor passed them. */
 function* findPassed(cursor: string, wanted: number): Reading<Candidate[]> {
-  const [marked] = yield [span('ready', '', after(cursor), wanted)];
+  const end = after(cursor);
+  const [jobs, claims, ready, resting] = yield FOLDERS.map((folder) => span(folder, '', end));
+  if (ready!.count === 0 && jobs!.count <= claims!.count + resting!.count) return [];
+  const [marked] = yield [span('ready', '', end, wanted)];
   const marks = byPosition(marked!);
-  const positions = [...marks.keys(), ...(yield* findLost('', after(cursor), wanted))]
-    .sort()
-    .slice(0, wanted);
+  const positions = [...marks.keys(), ...(yield* findLost('', end, wanted))].sort().slice(0, wanted);
   const found = yield* readEach(positions, (position) => [
     one(`jobs/${position}`),
     one(`claims/${position}`),
@@ -76,7 +78,7 @@ function* findPassed(cursor: string, wanted: number): Reading<Candidate[]> {
  * A range that the cursor has passed has lost items if it has more items than marks. Halving it finds them.
  */
 function* findLost(from: string, to: string, wanted: number): Reading<string[]> {
-  const [jobs, ...marks] = yield ['jobs', ...MARKS].map((folder) => span(folder, from, to));
+  const [jobs, ...marks] = yield FOLDERS.map((folder) => span(folder, from, to));
   if (jobs!.count <= marks.reduce((sum, { count }) => sum + count, 0)) return [];
   if (jobs!.count > SMALL_RANGE) {
     const [first] = yield [span('jobs', from, to, 1)];
@@ -89,7 +91,7 @@ function* findLost(from: string, to: string, wanted: number): Reading<string[]> 
         : [...early, ...(yield* findLost(middle, to, wanted - early.length))];
     }
   }
-  const [all, ...marked] = yield ['jobs', ...MARKS].map((folder) => span(folder, from, to, NO_LIMIT));
+  const [all, ...marked] = yield FOLDERS.map((folder) => span(folder, from, to, NO_LIMIT));
   const known = new Set(marked.flatMap(({ records }) => records.map(positionOf)));
   return all!.records
     .map(positionOf)
