@@ -63,8 +63,8 @@ export function checkStrayVariables(environment: Environment, isSet: (flag: stri
     const [, prefix, rest] = /^(ETCD|QUORATE)_(.+)/.exec(variable) ?? [];
     if (rest === undefined || !text || KNOWN_VARIABLES.has(variable)) continue;
     const name = rest.toLowerCase().replaceAll('_', '-');
-    const meant = protectionsLike(name);
-    if (meant.length > 0 && !meant.some((flag) => isSet(flag.name))) {
+    const meant = protectionsLike(name).filter((flag) => !isSet(flag.name));
+    if (meant.length > 0) {
       const variables = meant.map((flag) => variableOf(flag.name)).join(' or ');
       throw new ConfigError(`${variable} is not read and protects nothing: set ${variables}, or unset it`);
     }

@@ -86,6 +86,10 @@ test.each([
   await expect(load(null, [], { [variable]: 'x' })).rejects.toThrow(meant);
 });
 
+test('so does one that also resembles a flag which is set', async () => {
+  await expect(load(SECURE, [], { ETCD_CRL_FILE: 'r' })).rejects.toThrow('set ETCD_CLIENT_CRL_FILE,');
+});
+
 test("other programs' variables do not", async () => {
   const names =
     'ETCD_SERVICE_HOST ETCD_PORT ETCD_CA_CERT_FILE ETCD_CERT ETCD_KEY ETCD_HOST QUORATE_DIR QUORATE_PORT';
