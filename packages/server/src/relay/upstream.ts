@@ -1,6 +1,7 @@
 /** The connection of a following member to a member of etcd. */
-import type { SecureContext } from 'node:tls';
-import { type ChannelCredentials, Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
+import { isIP } from 'node:net';
+import { checkServerIdentity, createSecureContext, type SecureContext } from 'node:tls';
+import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
 import { services, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { Env } from '../env.ts';
 import { ThrottledLog } from '../logging/throttled-log.ts';
@@ -19,6 +20,7 @@ const CHANNEL_OPTIONS = {
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 10_000,
   'grpc.enable_retries': 0,
+  'grpc.enable_http_proxy': 0,
   'grpc.use_local_subchannel_pool': 1,
 };
 
@@ -71,8 +73,7 @@ export class Upstream {
     this.#client = null;
     const dialled: Client[] = [];
     const dial = async (url: string): Promise<Client> => {
-      const { protocol, host } = new URL(url);
-      const client = new Client(host, this.#credentials(protocol), CHANNEL_OPTIONS);
+      const client = this.#open(new URL(url));
       dialled.push(client);
       // An address such as 127.0.0.1 may lead to another cluster from here than from the operator's machine.
       if ((await clusterIdAt(client)) !== clusterId) throw new Error(`${url} is a member of another cluster`);
@@ -90,10 +91,15 @@ export class Upstream {
     for (const client of dialled) if (client !== this.#client) client.close();
   }
 
-  #credentials(protocol: string): ChannelCredentials {
-    if (protocol !== 'https:') return credentials.createInsecure();
-    const context = this.#secureContext();
-    return context === null ? credentials.createSsl() : credentials.createFromSecureContext(context);
+  #open({ protocol, host, hostname }: URL): Client {
+    if (protocol !== 'https:') return new Client(host, credentials.createInsecure(), CHANNEL_OPTIONS);
+    const name = hostname.replace(/^\[|\]$/g, '');
+    const secure = credentials.createFromSecureContext(this.#secureContext() ?? createSecureContext(), {
+      checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+    });
+    // The library would send an IP address as the server's name, which TLS and Node forbid.
+    const serverName = isIP(name) === 0 ? name : 'etcd.invalid';
+    return new Client(host, secure, { ...CHANNEL_OPTIONS, 'grpc.ssl_target_name_override': serverName });
   }
 }
 
