@@ -62,6 +62,11 @@ describe.skipIf(!hasConda())('a release of the chart', () => {
   test('an upgrade mends a first installation with a wrong image', async () => {
     await install(`image=${WRONG_IMAGE}`);
     await eventually(async () => expect(await pods()).toHaveLength(3));
+    // The first release of the chart made its StatefulSet with rolling updates.
+    const setStrategy = (updateStrategy) => plane.call('PATCH', SET, { spec: { updateStrategy } });
+    await setStrategy({ type: 'RollingUpdate' });
+    await expect(upgrade('image=right')).rejects.toThrow('kubectl patch statefulset quorate');
+    await setStrategy({ type: 'OnDelete', rollingUpdate: null });
     await upgrade('image=right');
     await eventually(async () => expect(await ctl('put key value')).toBe('OK\n'));
     await serves(3);

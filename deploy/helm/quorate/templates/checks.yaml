@@ -16,6 +16,10 @@
 {{- end }}
 
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- /* Server-side apply cannot remove the settings that Kubernetes has given a rolling update. */}}
+{{- if ne .spec.updateStrategy.type "OnDelete" }}
+{{- fail (printf `first turn off the StatefulSet's rolling updates, which restarts no pod: kubectl patch statefulset %s --type=merge -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'` $name) }}
+{{- end }}
 {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
 {{- $given := dig "metadata" "annotations" "quorate/storage" "" . }}
 {{- if and $given (not (has (toString $.Values.storage.size) (list $size $given))) }}

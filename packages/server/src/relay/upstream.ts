@@ -76,7 +76,8 @@ export class Upstream {
       const client = this.#open(new URL(url));
       dialled.push(client);
       // An address such as 127.0.0.1 may lead to another cluster from here than from the operator's machine.
-      if ((await clusterIdAt(client)) !== clusterId) throw new Error(`${url} is a member of another cluster`);
+      if ((await clusterIdAt(client, this.#env)) !== clusterId)
+        throw new Error(`${url} is a member of another cluster`);
       return client;
     };
     try {
@@ -104,8 +105,8 @@ export class Upstream {
 }
 
 /** Only a watch tells it without a login: even its refusal has a header. A learner serves none. */
-function clusterIdAt(client: Client): Promise<bigint | undefined> {
-  const deadline = Date.now() + CONNECT_TIMEOUT_MS;
+function clusterIdAt(client: Client, env: Env): Promise<bigint | undefined> {
+  const deadline = env.wallMs() + CONNECT_TIMEOUT_MS;
   const stream = client.makeBidiStreamRequest(WATCH, asBuffer, WatchResponse.decode, relayMetadata(), {
     deadline,
   });
