@@ -36,7 +36,7 @@ export async function syncedViewWorkload({ client, random, producers }: Bed): Pr
   );
   const { kv } = client.namespace('synced/');
   const histories: SearchOperation<Access>[][] = [];
-  const seen = { syncedReads: 0, syncedDeletes: 0, failedSyncs: 0 };
+  const seen = { syncedReads: 0, syncedDeletes: 0 };
   let writes = 0;
 
   async function write(key: number): Promise<void> {
@@ -52,10 +52,7 @@ export async function syncedViewWorkload({ client, random, producers }: Bed): Pr
   }
   async function read(view: (typeof views)[number], key: number): Promise<void> {
     const callNs = now();
-    await view.sync().catch((error: unknown) => {
-      seen.failedSyncs++;
-      throw error;
-    });
+    await view.sync();
     const value = view.get(`${key}`)?.text ?? null;
     if (value === null && histories[key]!.some(({ operation }) => operation.value !== null))
       seen.syncedDeletes++;
