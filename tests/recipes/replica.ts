@@ -24,6 +24,8 @@ export interface ReplicaSettings {
   /** From this time on, the replicas' time of day runs `SPEED` times too fast. */
   readonly sinceMs: number;
   readonly reportsMissed: boolean;
+  /** How many replicas there are. The more, the less often each calls, so that a small machine keeps up. */
+  readonly crowd: number;
 }
 
 export type ReplicaEvent =
@@ -39,18 +41,17 @@ export type ReplicaEvent =
   | { readonly kind: 'missed'; readonly first: number; readonly last: number }
   | ({ readonly kind: 'admitted' | 'refused' } & Span);
 
-export const TTL_SEC = 3;
 export const SHARDS = 32;
 export const PERMITS = 3;
-export const RATE = { limit: 5, perMs: 2_000 };
+export const RATE = { limit: 3, perMs: 2_000 };
 const SPEED = 50;
 
 if (import.meta.main) await serve(JSON.parse(process.argv[2]!));
 
-async function serve({ endpoints, journal, sinceMs, reportsMissed }: ReplicaSettings): Promise<void> {
+async function serve({ endpoints, journal, sinceMs, reportsMissed, crowd }: ReplicaSettings): Promise<void> {
   const clock = { ...systemClock, wallMs: () => sinceMs + SPEED * (Date.now() - sinceMs) };
   const app = connect({ endpoints, clock, callTimeoutMs: 2_500 }).namespace('app/');
-  const options = { ttlSec: TTL_SEC };
+  const options = { ttlSec: 2 + Math.ceil(crowd / 4) };
   const record = (event: ReplicaEvent): void => appendFileSync(journal, `${JSON.stringify(event)}\n`);
   /** All processes of a machine share this clock. */
   const nowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
@@ -82,6 +83,13 @@ async function serve({ endpoints, journal, sinceMs, reportsMissed }: ReplicaSett
   const ownShard = (scope: ShardScope): Promise<void> =>
     hold(`shard ${scope.shard}`, scope, () => sleep(2 ** 30, null, { signal: scope.signal }).catch(() => {}));
 
+  async function repeat(step: () => Promise<unknown>): Promise<never> {
+    for (;;) {
+      await step().catch(unlessClientError);
+      await sleep(10 * crowd ** 2);
+    }
+  }
+
   async function take(): Promise<void> {
     const startMs = nowMs();
     const { allowed } = await app.rateLimiter('api', RATE).take('tenant');
@@ -105,13 +113,6 @@ async function serve({ endpoints, journal, sinceMs, reportsMissed }: ReplicaSett
     ),
     repeat(take),
   ]);
-}
-
-async function repeat(step: () => Promise<unknown>): Promise<never> {
-  for (;;) {
-    await step().catch(unlessClientError);
-    await sleep(300);
-  }
 }
 
 function unlessClientError(error: unknown): void {

@@ -22,7 +22,7 @@ const MEMBER_FAULTS = ['partition-leader', 'kill-leader', 'pause-leader-3x', 'ki
 );
 const KINDS = SCALE === 1 && findEtcd() !== null ? (['quorate', 'etcd'] as const) : (['quorate'] as const);
 
-const eventually = (assertion: () => unknown) => vi.waitFor(assertion, { timeout: 900_000, interval: 200 });
+const eventually = (assertion: () => unknown) => vi.waitFor(assertion, { timeout: 900_000, interval: 500 });
 
 test.each(KINDS)(
   `${PROCESSES} replicas keep their guarantees for ${TICKS} ticks on %s (QUORATE_SEED=${SEED})`,
@@ -32,7 +32,7 @@ test.each(KINDS)(
     const endpoints = cluster.members.map(({ endpoint }) => endpoint);
     const client = connect({ endpoints });
     const folder = mkdtempSync(join(tmpdir(), 'replicas-'));
-    const shared = { endpoints, journal: join(folder, 'journal'), sinceMs: Date.now() };
+    const shared = { endpoints, journal: join(folder, 'journal'), sinceMs: Date.now(), crowd: PROCESSES };
     writeFileSync(shared.journal, '');
     const replicas = new Map<number, ChildProcess>();
     const crashes: unknown[] = [];
@@ -50,7 +50,10 @@ test.each(KINDS)(
         join(import.meta.dirname, 'replica.ts'),
         JSON.stringify(settings),
       ];
-      const child = spawnBound(process.execPath, words, { stdio: 'inherit' });
+      const child = spawnBound(process.execPath, words, {
+        stdio: 'inherit',
+        env: { ...process.env, NODE_COMPILE_CACHE: join(folder, 'compiled') },
+      });
       replicas.set(
         child.pid!,
         child.on('exit', (code) => code === null || crashes.push(code)),
