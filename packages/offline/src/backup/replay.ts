@@ -134,7 +134,6 @@ function entryApplier(
     {
       onEvents() {},
       isAwaited: () => false,
-      isAlone: () => true,
       onOutcome() {},
       onConfChangeApplied() {},
       onSlow() {},

@@ -36,7 +36,6 @@ function setUp(busyAt: number[] = []) {
   };
   const host: Partial<ApplyListener> = {
     isAwaited: () => true,
-    isAlone: () => true,
     onOutcome: (_origin, sequence) => answered.push(sequence),
     onProgress() {},
     onTimed: null,

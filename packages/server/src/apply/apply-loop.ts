@@ -9,10 +9,9 @@ import { type EventBatch, StoreBusyError, TransactionSuspendedError } from '@quo
 import { type ConfState, decodeConfChange, type Entry, EntryType } from '@quorate/raft';
 import { turnMsOf } from '@quorate/runtime';
 import type { Env, Timer } from '../env.ts';
-import { SUCCESSOR_WAIT_MS } from '../lease/confirmation-window.ts';
 import { type DecodedChange, decodeChange } from '../membership/change.ts';
 import type { Applied, Applier } from './applier.ts';
-import { type DecodedEntry, decodeEntry, leaseEndedBy } from './entry-codec.ts';
+import { type DecodedEntry, decodeEntry } from './entry-codec.ts';
 import type { Operation } from './operations.ts';
 
 export interface ApplyListener {
@@ -20,8 +19,6 @@ export interface ApplyListener {
   onEvents(events: EventBatch): void;
   /** Whether a request on this member waits for the outcome of that entry. */
   isAwaited(origin: number, sequence: number): boolean;
-  /** Whether the cluster has no other member, which could still take itself for the leader. */
-  isAlone(): boolean;
   /** One entry's outcome; `data` is the entry as it was applied. */
   onOutcome(origin: number, sequence: number, data: Uint8Array, operation: Operation, applied: Applied): void;
   /** Applies a committed configuration change to raft. Returns null if raft refuses it. */
@@ -63,9 +60,6 @@ export class ApplyLoop {
   #ahead: DecodedEntry[] = [];
   #aheadIndex = 0;
   #appliedIndex: number;
-  /** The term of the newest committed entry, and when the first of that term came. */
-  #term = 0;
-  #termSinceMs = 0;
   #scheduled = false;
   #retry: Timer | null = null;
   /** The time that the suspended entry has taken so far. */
@@ -113,10 +107,7 @@ export class ApplyLoop {
   /** Queues committed entries. If the loop is idle, the first slice runs synchronously. */
   push(entries: readonly Entry[]): void {
     if (entries.length === 0 || this.#ended) return;
-    const committedMs = this.#env.monotonicMs();
-    const { term } = entries.at(-1)!;
-    if (term !== this.#term) [this.#term, this.#termSinceMs] = [term, committedMs];
-    this.#queue.push({ entries, committedMs });
+    this.#queue.push({ entries, committedMs: this.#env.monotonicMs() });
     if (!this.#scheduled && this.#retry === null) this.#slice();
   }
 
@@ -166,7 +157,6 @@ export class ApplyLoop {
     let untilClockRead = ENTRIES_PER_CLOCK_READ;
     while (this.#queue.length > 0 && !this.#ended) {
       const batch = this.#queue[0]!.entries;
-      if (this.#holdsRevocation(batch[this.#at]!, runMs)) return true;
       try {
         // Anything but a put may visit many keys.
         if (this.#applyOne(batch[this.#at]!) !== 'put') untilClockRead = 1;
@@ -202,15 +192,6 @@ export class ApplyLoop {
     const pauseMs = this.#applier.takePauseMs();
     if (pauseMs > 0) this.#retryIn(pauseMs);
     return pauseMs > 0;
-  }
-
-  /** A deposed leader may still renew the lease, and no renewal may succeed after a revocation (case-54). */
-  #holdsRevocation({ type, data }: Entry, nowMs: number): boolean {
-    const leftMs = this.#termSinceMs + SUCCESSOR_WAIT_MS - nowMs;
-    if (leftMs <= 0 || type !== EntryType.normal || data.length === 0) return false;
-    if (this.#host.isAlone() || leaseEndedBy(data) === null) return false;
-    this.#retryIn(Math.ceil(leftMs));
-    return true;
   }
 
   #retryIn(delayMs: number): void {

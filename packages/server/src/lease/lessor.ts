@@ -14,7 +14,6 @@ import type { Env } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
 import { assert } from '../failures/assert.ts';
 import { CHECKPOINT_LIMITS, type Checkpoint, type CheckpointLimits, Checkpoints } from './checkpoints.ts';
-import { ConfirmationWindow, SUCCESSOR_WAIT_MS } from './confirmation-window.ts';
 import { EXPIRY_LIMITS, Expiry, type ExpiryLimits } from './expiry.ts';
 import { LEASES_TABLE, leaseKey, leaseRow, readLease } from './lease.ts';
 import { HASH_KEY_BYTES, type Lease, LeaseTable } from './lease-table.ts';
@@ -70,7 +69,6 @@ const PROPOSAL_BYTES = 0;
 export class Lessor {
   /** Renewals served as the primary, for metrics. */
   renewedTotal = 0;
-  readonly confirmation: ConfirmationWindow;
   readonly #env: Env;
   readonly #store: Pick<Store, 'scanMeta'>;
   readonly #expiryLimits: ExpiryLimits;
@@ -99,7 +97,6 @@ export class Lessor {
     checkpointLimits = CHECKPOINT_LIMITS,
   }: LessorOptions) {
     this.#env = env;
-    this.confirmation = new ConfirmationWindow(env);
     this.#store = store;
     this.#expiryLimits = expiryLimits;
     this.#leases = new LeaseTable(env.randomBytes(HASH_KEY_BYTES));
@@ -315,7 +312,7 @@ export class Lessor {
   promote(leader: Leader, extendMs: number): void {
     this.#leader = leader;
     this.#term = leader.term;
-    const fromMs = this.#env.monotonicMs() + Math.max(extendMs, SUCCESSOR_WAIT_MS);
+    const fromMs = this.#env.monotonicMs() + extendMs;
     const slots: number[] = [];
     let hasCheckpoints = false;
     for (const lease of this.#leases.values()) {
@@ -382,7 +379,6 @@ export class Lessor {
 
   /** Stops tracking expiry and drops queued revocations. */
   demote(): void {
-    this.confirmation.close();
     this.#expiry.stop();
     this.#excused.clear();
     this.#checkpoints?.stop();

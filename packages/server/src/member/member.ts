@@ -140,7 +140,6 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
       {
         onEvents: (events) => this.events.applied.emit(events),
         isAwaited: (origin, sequence) => this.#proposals.has(origin, sequence),
-        isAlone: () => members.list().length === 1,
         onOutcome: this.#onOutcome.bind(this),
         onConfChange: (entry) => this.#applyConfChange(entry),
         onConfChangeApplied: this.#onConfChangeApplied.bind(this),

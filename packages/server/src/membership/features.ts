@@ -21,7 +21,6 @@ const FEATURES = {
   'member-keys': 1,
   'charged-claims': 2,
   'move-members': 2,
-  'renewal-window': 2,
   certificates: 2,
 } as const satisfies Record<string, FeatureLevel>;
 

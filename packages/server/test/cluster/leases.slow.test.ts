@@ -175,49 +175,6 @@ describe('on every member', () => {
 });
 
 describe('while the leader changes', () => {
-  /** Renews at the leader. @returns the TTL, or null if the answer has to wait for other members */
-  function renewAtOnce(cluster: SimCluster, leader: Member): bigint | null {
-    const keepAlive = new KeepAlive(cluster, leader);
-    keepAlive.send(ID);
-    const [answer] = keepAlive.stream.messages;
-    return answer === undefined ? null : LeaseKeepAliveResponse.decode(answer).TTL;
-  }
-
-  test('a busy leader renews without a round trip, and stops within 50 ms when it is cut off', async () => {
-    const { cluster, leader, followers } = await ofThree(30);
-    await grant(cluster, leader, 60);
-    await cluster.eventually(() => leader.hasFeature('renewal-window'));
-    expect(renewAtOnce(cluster, leader)).toBeNull();
-    for (let round = 0; round < 30; round++) {
-      await cluster.pass(10);
-      expect(renewAtOnce(cluster, leader)).toBe(60n);
-    }
-    cluster.network.partition([leader.memberId], [followers[0].memberId, followers[1].memberId]);
-    await cluster.pass(50);
-    expect(renewAtOnce(cluster, leader)).toBeNull();
-  });
-
-  test('case-54 a successor revokes no lease that the deposed leader may still renew', async () => {
-    const { cluster, leader, followers } = await ofThree(31);
-    const [successor, other] = followers;
-    await grant(cluster, leader, 60);
-    await cluster.eventually(() => leader.hasFeature('renewal-window'));
-    expect(await new KeepAlive(cluster, leader).renew(ID)).toBe(60n);
-    // A handover elects at once. The old leader is cut off before it hears of the election.
-    const { term } = successor;
-    leader.cluster.moveLeader(successor.memberId, Number.POSITIVE_INFINITY, () => {});
-    for (let step = 0; step < 100 && successor.term === term; step++) cluster.env.advance(0.5);
-    cluster.network.partition([leader.memberId], [successor.memberId, other.memberId]);
-    for (let step = 0; step < 100 && !successor.isLeader; step++) cluster.env.advance(1);
-    successor.propose({ kind: 'lease-revoke', id: ID }, 0, Number.POSITIVE_INFINITY, () => {});
-    const seen = new Set<string>();
-    for (let ms = 0; ms < 200; ms++) {
-      cluster.env.advance(1);
-      seen.add(`${followers.every(holdsKey) ? 'alive' : 'revoked'} ${renewAtOnce(cluster, leader)}`);
-    }
-    expect([...seen]).toEqual(['alive 60', 'alive null', 'revoked null']);
-  });
-
   test('case-52 sem-097 the leader dies just before expiry: the key lives its time from the last renewal, and not for ever', async () => {
     const { cluster, leader, followers } = await ofThree(10);
     await grant(cluster, leader, 5);

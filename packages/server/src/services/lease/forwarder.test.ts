@@ -1,6 +1,5 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
-import { ConfirmationWindow } from '../../lease/confirmation-window.ts';
 import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
 import { PeerError } from '../../transport/errors.ts';
 import type { CallHandler } from '../../transport/network.ts';
@@ -58,11 +57,9 @@ test('a renewal at the leader times out while its expired lease cannot be revoke
     limits: { requestTimeoutMs: 7_000 },
     lessor: {
       primary: true,
-      confirmation: new ConfirmationWindow(env),
       postponeExpiry() {},
       renew: (_id: bigint, done: (error: null, ttlSec: number) => void) => done(null, RETRY_LATER),
     },
-    hasFeature: () => false,
     confirmRead: (_deadlineMs: number, done: (error: null) => void) => done(null),
     network: { onCall() {} },
     onLeaderChange() {},

@@ -3,27 +3,19 @@
  *
  * A partitioned leader could otherwise renew a lease that the new leader is about to expire. So renewals join
  * the current ReadIndex round (sem-093), which also waits for committed entries to be applied (sem-092). A
- * single member that is up to date needs no round, and neither does a renewal that closely follows one
- * (`../../lease/confirmation-window.ts`).
+ * single member that is up to date needs no round.
  *
  * Too many writes, or one large delete, must not end every session. So a lease is renewed without that wait
  * if no unapplied entry can end it. If its call has other leases that may end, it waits that long.
  */
 
-import { ApplyLagError, type Urgency } from '../../consensus/reads.ts';
-import { DomainError, type Done } from '../../errors.ts';
+import { ApplyLagError } from '../../consensus/reads.ts';
+import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
 
 export type PrimaryMember = Pick<
   ServedMember,
-  | 'env'
-  | 'lessor'
-  | 'committedIndex'
-  | 'appliedIndex'
-  | 'members'
-  | 'confirmRead'
-  | 'revocations'
-  | 'hasFeature'
+  'env' | 'lessor' | 'committedIndex' | 'appliedIndex' | 'members' | 'confirmRead' | 'revocations'
 >;
 
 /** How long a lease call waits for committed entries to be applied (sem-092). */
@@ -49,13 +41,6 @@ export function confirmPrimary(
     done(null);
     return;
   }
-  const { confirmation } = member.lessor;
-  const ignoresBacklog = (): boolean => renewedIds?.every((id) => outlivesBacklog(member, id)) ?? false;
-  if (confirmation.isOpen && member.hasFeature('renewal-window') && ignoresBacklog()) {
-    if (confirmation.isDue) confirm(member, () => {}, { ignoresBacklog: () => true });
-    done(null);
-    return;
-  }
   // Without a quorum, the leader would log the expiry of a lease in use, and commit that later.
   for (const id of renewedIds ?? []) member.lessor.postponeExpiry(id);
   const onRead = (error: Error | null): void => {
@@ -73,15 +58,8 @@ export function confirmPrimary(
       );
     else done(error);
   };
-  confirm(member, onRead, renewedIds && { ignoresBacklog });
-}
-
-function confirm(member: PrimaryMember, done: Done, urgency: Urgency | null): void {
-  const onConfirmed = member.lessor.confirmation.ask();
-  const onRead = (error: Error | null): void => {
-    // A member that has become a follower meanwhile has had another leader confirmed.
-    if (error === null && member.lessor.primary) onConfirmed();
-    done(error);
+  const urgency = renewedIds && {
+    ignoresBacklog: () => renewedIds.every((id) => outlivesBacklog(member, id)),
   };
   member.confirmRead(member.env.monotonicMs() + APPLY_WAIT_MS, onRead, urgency);
 }
