@@ -270,6 +270,14 @@ describe.each(kinds)('on %s', (kind) => {
       expect((await app.kv.range('x')).header.revision).toBe(header.revision);
     });
 
+    test('a limiter of the same name with a shorter window neither cuts nor fills the longer one', async () => {
+      const hourly = app.rateLimiter('api', { limit: 2, perMs: HOUR_MS });
+      await hourly.take('k');
+      expect((await app.rateLimiter('api', { limit: 5, perMs: 100 }).take('k')).remaining).toBe(4);
+      expect((await hourly.take('k')).allowed).toBe(true);
+      expect((await hourly.take('k')).retryAfterMs / HOUR_MS).toBeCloseTo(1, 1);
+    });
+
     test('takes an admission back, and forgets a key', async () => {
       const limiter = app.rateLimiter('api', RATE);
       await limiter.refund('k');

@@ -52,9 +52,11 @@ export class RateLimiter {
         'limit and perMs are whole numbers from 1, up to 2^32 - 1 and to a year',
       );
     this.client = client;
-    this.folder = `${RATE_LIMITS_PREFIX}${checkName(name)}/`;
+    // Each window has its own ledger, since a write for a short one would drop what a longer one still
+    // counts.
+    this.folder = `${RATE_LIMITS_PREFIX}${checkName(name)}/${perMs}/`;
     this.rate = { limit, perMs };
-    this.id = `${idOf(client.keyPrefix)} ${limit} ${perMs} `;
+    this.id = `${idOf(client.keyPrefix)} ${limit} `;
     this.takers = takersOfClient.getOrInsertComputed(client.rpc, () => new Map());
   }
 
