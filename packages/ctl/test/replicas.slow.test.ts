@@ -1,5 +1,6 @@
 /** The commands for permits, schedules, rate limits and shards. */
 import { Readable } from 'node:stream';
+import { prefix } from '@quorate/client';
 import { startTestCluster, type TestCluster } from '@quorate/testing/test-cluster';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { run } from '../src/index.ts';
@@ -13,6 +14,26 @@ afterAll(() => cluster?.stop());
 
 const ctl = (...words: string[]) => ours({ args: ['--endpoints', cluster.endpoints[0]!, ...words] });
 const eventually = (assertion: () => unknown) => vi.waitFor(assertion, 60_000);
+
+function start(...words: string[]) {
+  const interrupt = new AbortController();
+  let output = '';
+  const print = (text: string | Uint8Array) => {
+    output += Buffer.from(text).toString();
+  };
+  const io = {
+    stdin: Readable.from([]),
+    env: { PATH: process.env.PATH! },
+    stdout: print,
+    stderr: print,
+    interrupt: interrupt.signal,
+  };
+  return {
+    interrupt,
+    ended: run(['--endpoints', cluster.endpoints[0]!, ...words], io),
+    output: () => output,
+  };
+}
 
 test('permit run passes on the token and the exit code, and gives up after --wait', async () => {
   expect(await ctl('permit', 'run', 'p', '1', '--', 'sh', '-c', 'echo $QUORATE_TOKEN; exit 7')).toMatchObject(
@@ -43,29 +64,8 @@ test('permit run passes on the token and the exit code, and gives up after --wai
 });
 
 test('schedule run runs a command at each tick until it is interrupted, and schedule list shows its failure', async () => {
-  const interrupt = new AbortController();
-  let output = '';
-  const print = (text: string | Uint8Array) => {
-    output += Buffer.from(text).toString();
-  };
-  const io = {
-    stdin: Readable.from([]),
-    env: { PATH: process.env.PATH! },
-    stdout: print,
-    stderr: print,
-    interrupt: interrupt.signal,
-  };
-  const words = [
-    'schedule',
-    'run',
-    's',
-    '* * * * * *',
-    '--',
-    'sh',
-    '-c',
-    'echo $QUORATE_TICK $QUORATE_ATTEMPT; exit 3',
-  ];
-  const ended = run(['--endpoints', cluster.endpoints[0]!, ...words], io);
+  const script = 'echo $QUORATE_TICK $QUORATE_ATTEMPT; exit 3';
+  const { interrupt, ended, output } = start('schedule', 'run', 's', '* * * * * *', '--', 'sh', '-c', script);
   await eventually(async () =>
     expect((await ctl('schedule', 'list')).stdout).toMatch(
       /^s\t.*1 replicas\tnext \S+\tlast \S+ failed: "exit status 3"/,
@@ -73,7 +73,7 @@ test('schedule run runs a command at each tick until it is interrupted, and sche
   );
   interrupt.abort();
   expect(await ended).toBe(0);
-  expect(output).toMatch(/^(\S+\.000Z) 1\nWarning: tick \1: exit status 3\n/);
+  expect(output()).toMatch(/^(\S+\.000Z) 1\nWarning: tick \1: exit status 3\n/);
 });
 
 test('schedule run ends if its command cannot be started, and leaves the tick to others', async () => {
@@ -97,4 +97,52 @@ test('rate limiters and shards are listed', async () => {
   );
   stopping.abort();
   await owning;
+});
+
+test.each([
+  ['permit', '1', '/quorate/permits/lost/'],
+  ['schedule', '* * * * * *', '/quorate/schedules/lost/replicas/'],
+])('%s run ends its command at a loss, also after an interruption', async (recipe, word, keys) => {
+  const script =
+    'process.on("SIGTERM", () => { console.log("ended"); process.exit(1) }); console.log("begun"); setTimeout(() => {}, 90_000)';
+  const { interrupt, ended, output } = start(
+    recipe,
+    'run',
+    'lost',
+    word,
+    '--',
+    process.execPath,
+    '-e',
+    script,
+  );
+  await eventually(() => expect(output()).toBe('begun\n'));
+  interrupt.abort();
+  await cluster.client.kv.delete(prefix(keys));
+  await ended;
+  expect(output()).toMatch(/^begun\nended\n/);
+});
+
+test('--namespace reaches the recipes of a namespace', async () => {
+  const shop = cluster.client.namespace('shop/');
+  const inShop = (group: string, verb: string, ...words: string[]) =>
+    ctl(group, verb, '--namespace=shop/', ...words);
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const running = [
+    shop.shards('own', 1, () => {}, { signal }),
+    shop.schedule('own', '0 3 * * *', () => {}, { signal }),
+  ];
+  await shop.rateLimiter('own', { limit: 1, perMs: 600_000 }).take();
+  const whileHeld = async () => {
+    for (const group of ['permit', 'schedule', 'rate-limit', 'shards'])
+      await eventually(async () => expect((await inShop(group, 'list')).stdout).toMatch(/^own\t/));
+    expect((await inShop('permit', 'run', 'own', '1', '--wait=0s', '--', 'true')).stderr).toContain(
+      'not free',
+    );
+  };
+  await shop.withPermit('own', 1, whileHeld, { ttlSec: 60 });
+  stopping.abort();
+  await Promise.all(running);
+  await inShop('schedule', 'run', 'another', '* * * * * *', '--', 'no-such-program');
+  expect((await inShop('schedule', 'list')).stdout).toMatch(/^another\t/);
 });

@@ -50,6 +50,9 @@ const deliveryTtl: FlagSpecs = {
 const holderTtl: FlagSpecs = {
   ttl: { type: 'int', default: '10', help: 'seconds that others wait after this process has died' },
 };
+const namespace: FlagSpecs = {
+  namespace: { type: 'string', default: '', help: "the prefix of the programs' namespace, such as shop/" },
+};
 const tags: FlagSpecs = { tags: { type: 'list', default: '', help: 'tags, separated by commas' } };
 const filter: FlagSpecs = {
   ...tags,
@@ -73,12 +76,12 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     sequential: { type: 'bool', default: 'false', help: 'append the next sequence number to the key' },
   }),
   group('permit', 'Permit related commands', [
-    command('permit list', '', 'Lists the permits in use, with their holders and waiters'),
+    command('permit list', '', 'Lists the permits in use, with their holders and waiters', namespace),
     command(
       'permit run',
       '<name> <limit> -- <command> [argument]...',
       'Runs a command as one of at most <limit>',
-      { ...wait, ...holderTtl },
+      { ...namespace, ...wait, ...holderTtl },
     ),
   ]),
   group('queue', 'Queue related commands', [
@@ -122,15 +125,16 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     }),
   ]),
   group('rate-limit', 'Rate limit related commands', [
-    command('rate-limit list', '', 'Lists the rate limiters in use, with their numbers of keys'),
+    command('rate-limit list', '', 'Lists the rate limiters in use, with their numbers of keys', namespace),
   ]),
   group('schedule', 'Schedule related commands', [
-    command('schedule list', '', 'Lists the schedules, with their last and next runs'),
+    command('schedule list', '', 'Lists the schedules, with their last and next runs', namespace),
     command(
       'schedule run',
       '<name> <cron> -- <command> [argument]...',
       'Runs a command at each tick, on one of the machines that do this',
       {
+        ...namespace,
         ...holderTtl,
         'time-zone': { type: 'string', default: 'UTC', help: 'an IANA name, such as Europe/Berlin' },
         'skip-missed': {
@@ -169,6 +173,6 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     }),
   ]),
   group('shards', 'Shard related commands', [
-    command('shards list', '', 'Lists the sets of shards, with the share of each replica'),
+    command('shards list', '', 'Lists the sets of shards, with the share of each replica', namespace),
   ]),
 ];

@@ -1,5 +1,5 @@
 /** The commands for permits, schedules, rate limits and shards. */
-import type { MissedTicks, TickScope } from '@quorate/client/core';
+import type { Client, MissedTicks, Namespace, TickScope } from '@quorate/client/core';
 import {
   listPermits,
   listRateLimiters,
@@ -9,27 +9,35 @@ import {
 } from '@quorate/client/recipes';
 import { CommandError } from '../exit.ts';
 import { survivingSignals } from '../io/interrupt.ts';
+import { encodeRaw } from '../text/raw-text.ts';
 import type { Action, Invocation } from './recipe-action.ts';
 import { type CommandEnd, runCommand } from './run-command.ts';
 
+interface Runner {
+  /** For the recipe. */
+  readonly signal: AbortSignal;
+  run(variables: Readonly<Record<string, string>>, lost: AbortSignal): Promise<CommandEnd>;
+}
+
 export const replicaActions = {
-  async 'permit run'({ context, client, flags, catchSignals }, name, limit, ...command) {
-    const signal = catchSignals();
+  async 'permit run'(invocation, name, limit, ...command) {
+    const { flags } = invocation;
+    const { signal, run } = runnerOf(invocation, command);
     const waitMs = flags.has('wait') ? flags.durationMs('wait') : undefined;
-    const { code, text } = await client.withPermit(
+    const { code, text } = await keyspaceOf(invocation).withPermit(
       name,
       /^\d+$/.test(limit) ? Number(limit) : Number.NaN,
-      (held) => runWhile(context, command, { QUORATE_TOKEN: `${held.revision}` }, held.signal, signal),
+      (held) => run({ QUORATE_TOKEN: `${held.revision}` }, held.signal),
       { ttlSec: Number(flags.int('ttl')), waitMs, signal },
     );
     if (code !== 0) throw new CommandError(code, text);
   },
-  async 'permit list'({ client, print }) {
-    const permits = (await listPermits(client)).map((each) => ({
+  async 'permit list'(invocation) {
+    const permits = (await listPermits(keyspaceOf(invocation))).map((each) => ({
       ...each,
       holders: each.holders.map(withHexLease),
     }));
-    print(
+    invocation.print(
       { permits },
       permits.map(
         ({ name, limit, holders, waiting }) =>
@@ -38,24 +46,26 @@ export const replicaActions = {
     );
   },
 
-  async 'schedule run'({ context, client, flags, catchSignals }, name, cron, ...command) {
+  async 'schedule run'(invocation, name, cron, ...command) {
+    const { context, flags } = invocation;
+    const runner = runnerOf(invocation, command);
     const unrunnable = new AbortController();
-    const signal = AbortSignal.any([catchSignals(), unrunnable.signal]);
+    const signal = AbortSignal.any([runner.signal, unrunnable.signal]);
     const warn = (text: string): void => context.io.stderr(`Warning: ${text}\n`);
-    const work = async ({ tick, attempt, revision, signal: ended }: TickScope): Promise<void> => {
+    const work = async ({ tick, attempt, revision, signal: lost }: TickScope): Promise<void> => {
       const variables = {
         QUORATE_TICK: tick.toISOString(),
         QUORATE_ATTEMPT: `${attempt}`,
         QUORATE_TOKEN: `${revision}`,
       };
-      const { code, text, hasStarted } = await runWhile(context, command, variables, ended, signal);
+      const { code, text, hasStarted } = await runner.run(variables, lost);
       // A misspelt command would otherwise use up the ticks that another machine could run.
       if (!hasStarted) unrunnable.abort(new CommandError(code, text));
       if (code !== 0) throw new Error(text);
     };
     const onMissed = ({ first, last }: MissedTicks): void =>
       warn(`missed the ticks from ${first.toISOString()} to ${last.toISOString()}`);
-    await client.schedule(name, cron, work, {
+    await keyspaceOf(invocation).schedule(name, cron, work, {
       timeZone: flags.string('time-zone'),
       ttlSec: Number(flags.int('ttl')),
       onMissed: flags.bool('skip-missed') ? onMissed : undefined,
@@ -64,21 +74,21 @@ export const replicaActions = {
     });
     unrunnable.signal.throwIfAborted();
   },
-  async 'schedule list'({ client, print }) {
-    const schedules = await listSchedules(client);
-    print({ schedules }, schedules.map(scheduleLine));
+  async 'schedule list'(invocation) {
+    const schedules = await listSchedules(keyspaceOf(invocation));
+    invocation.print({ schedules }, schedules.map(scheduleLine));
   },
 
-  async 'rate-limit list'({ client, print }) {
-    const rateLimiters = await listRateLimiters(client);
-    print(
+  async 'rate-limit list'(invocation) {
+    const rateLimiters = await listRateLimiters(keyspaceOf(invocation));
+    invocation.print(
       { rateLimiters },
       rateLimiters.map(({ name, keys }) => `${name}\t${keys} keys`),
     );
   },
 
-  async 'shards list'({ client, print }) {
-    const sets = (await listShards(client)).map((each) => ({
+  async 'shards list'(invocation) {
+    const sets = (await listShards(keyspaceOf(invocation))).map((each) => ({
       ...each,
       replicas: each.replicas.map(withHexLease),
     }));
@@ -86,30 +96,38 @@ export const replicaActions = {
       `${name}\t${count} shards, ${replicas.length} replicas, ${unowned} unowned`,
       ...replicas.map(({ lease, shards }) => `  ${lease}\t${shards.join(',')}`),
     ]);
-    print({ shards: sets }, lines);
+    invocation.print({ shards: sets }, lines);
   },
 } satisfies Record<string, Action>;
 
+function keyspaceOf({ client, flags }: Invocation): Client | Namespace {
+  const namespace = flags.string('namespace');
+  return namespace === '' ? client : client.namespace(encodeRaw(namespace));
+}
+
 /**
- * After an interruption the command may finish, as under `lock`.
- * @param ended is aborted by a loss, and also by `interrupted`
+ * After an interruption the command may finish, as under `lock`. So the recipe's signal is aborted only while
+ * no command runs, and the signal that the recipe passes on means a loss.
  */
-function runWhile(
-  context: Invocation['context'],
-  command: readonly string[],
-  variables: Readonly<Record<string, string>>,
-  ended: AbortSignal,
-  interrupted: AbortSignal,
-): Promise<CommandEnd> {
-  const lost = new AbortController();
-  const onEnd = (): void => {
-    if (!interrupted.aborted) lost.abort();
+function runnerOf({ context, catchSignals }: Invocation, command: readonly string[]): Runner {
+  const interrupted = catchSignals();
+  const stopping = new AbortController();
+  let isRunning = false;
+  const stopIfDue = (): void => {
+    if (interrupted.aborted && !isRunning) stopping.abort(interrupted.reason);
   };
-  if (ended.aborted) onEnd();
-  ended.addEventListener('abort', onEnd);
-  return survivingSignals(context, () => runCommand(context, command, variables, lost.signal)).finally(() =>
-    ended.removeEventListener('abort', onEnd),
-  );
+  interrupted.addEventListener('abort', stopIfDue);
+  stopIfDue();
+  return {
+    signal: stopping.signal,
+    run(variables, lost) {
+      isRunning = true;
+      return survivingSignals(context, () => runCommand(context, command, variables, lost)).finally(() => {
+        isRunning = false;
+        stopIfDue();
+      });
+    },
+  };
 }
 
 function withHexLease<T extends { readonly lease: bigint }>(owner: T): Omit<T, 'lease'> & { lease: string } {

@@ -1,4 +1,5 @@
 /** Runs a user's command under a lock, a permit or a schedule. */
+import { addAbortListener } from 'node:events';
 import { constants } from 'node:os';
 import type { Context } from '../context.ts';
 import { ExitCode, exitStatusText } from '../exit.ts';
@@ -26,14 +27,15 @@ export async function runCommand(
   const output = context.io.inheritStdio ? 'inherit' : 'pipe';
   const child = await startProgram(program, args, { env, stdio: ['ignore', output, output] });
   if (typeof child === 'string') return { code: ExitCode.ERROR, text: child, hasStarted: false };
-  if (lost.aborted) child.kill('SIGTERM');
-  else lost.addEventListener('abort', () => child.kill('SIGTERM'));
+  const onLost = addAbortListener(lost, () => child.kill('SIGTERM'));
   child.stdout?.on('data', (bytes: Buffer) => context.io.stdout(bytes));
   child.stderr?.on('data', (bytes: Buffer) => context.io.stderr(bytes.toString()));
   return new Promise((resolve) => {
     // A program that has changed its user cannot be signalled, and is waited for all the same.
     child.on('error', () => {});
     child.once('close', (code, signal) => {
+      // A schedule passes the same signal for each of its ticks.
+      onLost[Symbol.dispose]();
       if (code === 0) resolve({ code: 0, text: '', hasStarted: true });
       // Shells report death by a signal as 128 plus the signal's number.
       else
