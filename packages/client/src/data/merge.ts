@@ -9,10 +9,10 @@ import { type Fields, fieldOf, hasFields, isEqual, isPlain } from './shapes.ts';
 /** Field names and array indexes, from the top of a value. */
 export type Path = readonly (string | number)[];
 
-/** For each element of an array that a program was given, the same element in an untouched copy. */
+/** For each object or array within a value, the part at the same place of another form of that value. */
 export type Origins = ReadonlyMap<unknown, unknown>;
 
-/** Call it before the program can reorder the arrays in `given`. */
+/** Call it before the program can move the parts of `given`. */
 export function originsOf(given: unknown, copy: unknown, origins = new Map<unknown, unknown>()): Origins {
   if (!Array.isArray(given) && !hasFields(given)) return origins;
   for (const [name, part] of Object.entries(given)) {
@@ -39,11 +39,15 @@ export class Merge {
   /** The places of `result` whose content comes from the program. */
   readonly changed: Path[] = [];
   /**
-   * What a reader must find in the unchanged places of changed arrays. If it finds something else, the schema
-   * has an order of its own, and the elements were mixed up.
+   * What a reader must find in the unchanged places of changed arrays and of moved parts. If it finds
+   * something else, the schema has an order of its own, or reads the new place differently.
    */
   readonly expected: [Path, unknown][] = [];
   private readonly origins: Origins;
+  /** For each part of `before`, the stored one. */
+  private readonly storedParts: Origins;
+  /** How many moved parts contain the place that is being merged. */
+  private moveDepth = 0;
 
   /**
    * @param before what the schema has made of `stored`
@@ -52,20 +56,50 @@ export class Merge {
    */
   constructor(stored: unknown, before: unknown, after: unknown, origins: Origins) {
     this.origins = origins;
+    this.storedParts = originsOf(before, stored);
     this.result = this.merge(stored, before, after, []);
   }
 
   private merge(stored: unknown, before: unknown, after: unknown, path: Path): unknown {
+    const origin = this.origins.get(after);
+    if (origin === undefined || origin === before || isEqual(before, after))
+      return this.mergeInPlace(stored, before, after, path);
+    // The program has moved this part here. What the schema hides belongs to the part, and not to the place.
+    if (!this.hasStoredForm(after)) return this.mergeInPlace(undefined, undefined, after, path);
+    this.moveDepth++;
+    const moved = this.mergeInPlace(this.storedParts.get(origin), origin, after, path);
+    this.moveDepth--;
+    return moved;
+  }
+
+  private mergeInPlace(stored: unknown, before: unknown, after: unknown, path: Path): unknown {
     if (isEqual(before, after)) {
-      if (path.some((step) => typeof step === 'number')) this.expected.push([path, before]);
+      if (this.moveDepth > 0 || path.some((step) => typeof step === 'number'))
+        this.expected.push([path, before]);
       return stored;
     }
     if (isPlain(stored) && hasFields(before) && hasFields(after))
       return this.mergeFields(stored, before, after, path);
     if (Array.isArray(stored) && Array.isArray(before) && Array.isArray(after) && !isEqual(stored, before))
       return this.mergeElements(stored, before, after, path);
+    if (this.containsStoredForm(after))
+      return Array.isArray(after)
+        ? after.map((element, at) => this.merge(undefined, undefined, element, [...path, at]))
+        : this.mergeFields({}, {}, after as Fields, path);
     if (!isEqual(stored, after)) this.changed.push(path);
     return after;
+  }
+
+  /** Whether the program was given this part, and it is stored otherwise than the schema shows it. */
+  private hasStoredForm(part: unknown): boolean {
+    const origin = this.origins.get(part);
+    const stored = this.storedParts.get(origin);
+    return stored !== undefined && !isEqual(stored, origin);
+  }
+
+  private containsStoredForm(value: unknown): boolean {
+    if (!Array.isArray(value) && !isPlain(value)) return false;
+    return Object.values(value).some((part) => this.hasStoredForm(part) || this.containsStoredForm(part));
   }
 
   private mergeFields(stored: Fields, before: Fields, after: Fields, path: Path): Fields {
@@ -99,6 +133,9 @@ export class Merge {
   }
 }
 
+/** The usual names of a field that identifies an element, with the surest first. */
+const ID_FIELDS = ['id', '_id', 'uuid', 'key', 'name'];
+
 type KeyOf = (element: unknown) => unknown;
 
 /** Finds out which element of an array each element of its changed version comes from. */
@@ -127,25 +164,26 @@ class Pairs {
   }
 
   /**
-   * Pairs changed copies by a field such as an id: of those that differ between all old elements, the one
-   * that pairs the most.
+   * Pairs changed copies by a field that differs between all old elements: by an id, or else by their texts.
+   * An equal count or flag says nothing, since a new element can have that of a removed one.
    * @returns false if that is needed, and there is no such field or two of them disagree
    */
   pairByField(): boolean {
     const { before, after, removed, added } = this;
     if (removed.length === 0 || !added.some((at) => typeof after[at] === 'object')) return true;
-    const candidates = Object.keys(before[removed[0]!] ?? {})
-      .map(
-        (name): KeyOf =>
-          (element) =>
-            fingerprintOf(fieldOf(element, name)),
-      )
-      .filter((keyOf) => new Set(before.map(keyOf)).size === before.length)
-      .map((keyOf) => ({ keyOf, found: this.matches(keyOf, keyOf) }));
-    const most = Math.max(1, ...candidates.map(({ found }) => found.length));
-    const [best, ...asGood] = candidates.filter(({ found }) => found.length === most);
-    if (best === undefined || asGood.some(({ found }) => !isEqual(found, best.found))) return false;
-    this.pairBy(best.keyOf);
+    const sample = before[removed[0]!];
+    const keyOf =
+      (name: string): KeyOf =>
+      (element) =>
+        fingerprintOf(fieldOf(element, name));
+    const unique = Object.keys(sample ?? {}).filter(
+      (name) => new Set(before.map(keyOf(name))).size === before.length,
+    );
+    const id = ID_FIELDS.find((name) => unique.includes(name));
+    const names = id ? [id] : unique.filter((name) => typeof fieldOf(sample, name) === 'string');
+    const [found = [], ...others] = names.map((name) => this.matches(keyOf(name), keyOf(name)));
+    if (found.length === 0 || others.some((other) => !isEqual(other, found))) return false;
+    this.pairBy(keyOf(names[0]!));
     return true;
   }
 

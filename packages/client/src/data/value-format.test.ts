@@ -25,6 +25,9 @@ const product = v.object({ price: cents, sold: v.number() });
 const cart = v.object({ items: v.array(v.object({ id: v.string(), count: v.number() })) });
 const CART = '{"items":[{"id":"a","count":1,"gift":true},{"id":"b","count":2,"note":"x"}]}';
 const [A, B] = ['{"id":"a","count":1,"gift":true}', '{"id":"b","count":2,"note":"x"}'];
+const item = cart.entries.items.item;
+const lists = v.object({ open: v.array(item), done: v.optional(v.array(item)) });
+const named = v.record(v.string(), item);
 const more = (item) => ({ ...item, count: item.count + 1 });
 
 test.each<Case>([
@@ -114,6 +117,35 @@ test.each<Case>([
     (c) => ({ items: c.items.map(more).reverse() }),
     '{"items":[{"id":"b","count":3,"note":"x"},{"id":"a","count":2,"gift":true}]}',
   ],
+  [
+    'copies that are told apart by a text',
+    v.array(v.object({ sku: v.string(), count: v.number() })),
+    '[{"sku":"a","count":1,"x":1},{"sku":"b","count":2,"x":2}]',
+    (all) => all.map(more),
+    '[{"sku":"a","count":2,"x":1},{"sku":"b","count":3,"x":2}]',
+  ],
+  [
+    'an element that moves to another array',
+    lists,
+    `{"open":[${A},${B}],"done":[]}`,
+    (l) => ({ open: l.open.slice(1), done: [...l.done, l.open[0]] }),
+    `{"open":[${B}],"done":[${A}]}`,
+  ],
+  [
+    'an element that is changed and moves to a new array',
+    lists,
+    `{"open":[${A}]}`,
+    (l) => ({ open: [], done: [Object.assign(l.open[0], { count: 5 })] }),
+    '{"open":[],"done":[{"id":"a","count":5,"gift":true}]}',
+  ],
+  ['a part that gets another name', named, `{"x":${A}}`, ({ x }) => ({ y: x }), `{"y":${A}}`],
+  [
+    'parts that change places',
+    named,
+    `{"x":${A},"y":{"id":"c","count":0}}`,
+    ({ x, y }) => ({ x: y, y: x }),
+    `{"x":{"id":"c","count":0},"y":${A}}`,
+  ],
 ])('an update keeps %s', async (_, schema, stored, change, expected) => {
   expect(await update(schema, stored, change)).toBe(expected);
 });
@@ -189,11 +221,33 @@ test.each<Case>([
     'items: the elements have data',
   ],
   [
+    'give a new element the hidden fields of a removed one',
+    cart,
+    CART,
+    (c) => ({ items: [c.items[0], { id: 'c', count: 2 }] }),
+    'items: the elements have data',
+  ],
+  [
+    'pair elements by one of two texts',
+    v.array(v.object({ user: v.string(), role: v.string() })),
+    '[{"user":"ann","role":"admin","token":"secret"}]',
+    () => [{ user: 'bob', role: 'admin' }],
+    'the elements have data',
+  ],
+  [
+    'move a part to where the schema reads it differently',
+    v.object({ a: v.optional(product), b: v.optional(v.object({ price: v.number(), sold: v.number() })) }),
+    '{"a":{"price":5,"sold":0}}',
+    ({ a }) => ({ b: a }),
+    'b: the schema changes this part',
+  ],
+  ['store nothing', undefined, '{"n":0}', () => {}, 'must return it'],
+  [
     'mix up elements that the schema sorts',
     sorted,
     '[{"n":2,"x":0},{"n":1}]',
     (all) => all.slice(1),
-    'when its array changes',
+    'its array changes',
   ],
   [
     'lose elements that the schema drops',

@@ -122,7 +122,7 @@ export class ValueFormat<Value, Input = Value> {
     if (this.schema === undefined) return given;
     for (const [path, part] of expected)
       if (!isEqual(partAt(given.value, path), part))
-        throw new MergeError(path, 'the schema changes this element when its array changes; use put');
+        throw new MergeError(path, 'the schema changes this part when it moves or its array changes; use put');
     const withOutputAt = (paths: readonly Path[]): unknown =>
       paths.reduce(
         (whole, path) => replace(whole, path, partAt(given.value, path)),
@@ -164,6 +164,8 @@ export class ValueFormat<Value, Input = Value> {
   }
 
   private encode(key: string, value: unknown): Uint8Array {
+    if (value === undefined && this.codec === JSON_CODEC)
+      throw new InvalidValueError(key, [{ message: 'it is undefined; a function of update must return it' }]);
     try {
       return toBytes(this.codec.encode(value));
     } catch (cause) {
