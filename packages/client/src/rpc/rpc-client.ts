@@ -108,7 +108,7 @@ export class RpcClient {
     const call = new UnaryCall(this.context, method as UnaryMethod<unknown, R>, bytes, kind, options);
     call.onAttempt = onAttempt;
     const { onCall } = this.settings;
-    const result = onCall ? reported(call, reportStart(onCall, method, request)) : call.result;
+    const result = onCall ? reported(call, reportStart(onCall, method, request)) : call.result();
     try {
       const refusal = this.sizeRefusal(bytes);
       if (refusal) throw refusal;
@@ -310,7 +310,7 @@ export class RpcClient {
 async function reported<R>(call: UnaryCall<R>, reportEnd: ReportEnd): Promise<R> {
   let failure: ClientError | null = null;
   try {
-    return await call.result;
+    return await call.result();
   } catch (error) {
     failure = asClientError(error);
     throw error;

@@ -51,7 +51,6 @@ interface Failure {
 export class UnaryCall<R> extends Job implements UnaryListener {
   readonly needsToken: boolean;
   readonly isCounted: boolean;
-  readonly result: Promise<R>;
   attempts = 0;
   /** That of the last attempt. */
   endpoint: Endpoint | undefined;
@@ -61,8 +60,11 @@ export class UnaryCall<R> extends Job implements UnaryListener {
   private readonly request: Uint8Array;
   private readonly kind: CallKind;
   private readonly requireLeader: boolean;
-  private resolve!: (response: R) => void;
-  private reject!: (failure: Failure) => void;
+  /**
+   * Null once the call has ended. The call itself may stay until a full garbage collection, and a promise
+   * would keep the decoded answer alive that long, which doubles the cost of a list.
+   */
+  private outcome: PromiseWithResolvers<R> | null = Promise.withResolvers();
   private token: Token | undefined;
   private renewals = 0;
   /** The last refusal for the user's limit, which explains why the call then runs out of time. */
@@ -86,10 +88,11 @@ export class UnaryCall<R> extends Job implements UnaryListener {
     this.request = request;
     this.kind = kind;
     this.requireLeader = options.requireLeader ?? context.requireLeader;
-    this.result = new Promise<R>((resolve, reject) => {
-      this.resolve = resolve;
-      this.reject = reject;
-    }).catch(throwForCaller);
+  }
+
+  /** Call it before the call is submitted. */
+  result(): Promise<R> {
+    return this.outcome!.promise.catch(throwForCaller);
   }
 
   get isUnderWay(): boolean {
@@ -131,7 +134,8 @@ export class UnaryCall<R> extends Job implements UnaryListener {
     dispatcher.remove(this);
     this.endAttempt();
     this.context.onResponse(response);
-    this.resolve(response);
+    this.outcome?.resolve(response);
+    this.outcome = null;
   }
 
   onError(error: ClientError): void {
@@ -173,7 +177,8 @@ export class UnaryCall<R> extends Job implements UnaryListener {
 
   private fail(error: ClientError, mayHaveRun: boolean): void {
     this.context.dispatcher.remove(this);
-    this.reject({ error, outcomeUnknown: mayHaveRun && this.kind === 'write' });
+    this.outcome?.reject({ error, outcomeUnknown: mayHaveRun && this.kind === 'write' } satisfies Failure);
+    this.outcome = null;
   }
 }
 
