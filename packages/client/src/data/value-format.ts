@@ -122,7 +122,10 @@ export class ValueFormat<Value, Input = Value> {
     if (this.schema === undefined) return given;
     for (const [path, part] of expected)
       if (!isEqual(partAt(given.value, path), part))
-        throw new MergeError(path, 'the schema changes this part when it moves or its array changes; use put');
+        throw new MergeError(
+          path,
+          'the schema changes this part when it moves or its array changes; use put',
+        );
     const withOutputAt = (paths: readonly Path[]): unknown =>
       paths.reduce(
         (whole, path) => replace(whole, path, partAt(given.value, path)),
