@@ -5,7 +5,7 @@
  * answered. `wiring/running-server.ts` has the order of a stop.
  */
 
-import { createSecureContext, type SecureContext } from 'node:tls';
+import type { SecureContextOptions } from 'node:tls';
 import { createGrpcServer, nodeEnv } from '@quorate/grpc-server';
 import { withBoundPort } from './config/advertise.ts';
 import { ownSettings } from './config/cluster-settings.ts';
@@ -119,7 +119,7 @@ async function serve(
       wouldCopyFillDisk: (...copy) => wouldCopyFillDisk(member, ...copy),
     });
     opened.push(() => ownServices.close());
-    const services = member.move.isFollowing ? await relayed(member, ownServices, tls) : ownServices;
+    const services = member.move.isFollowing ? await relayed(member, ownServices, config, tls) : ownServices;
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
     checkRunning(member);
     const disk = {
@@ -209,11 +209,15 @@ async function serve(
 }
 
 /** Only a restore makes a cluster follow an etcd, so a member that starts otherwise never needs this. */
-async function relayed(member: Member, services: Services, { client }: ServerTls): Promise<Services> {
+async function relayed(
+  member: Member,
+  services: Services,
+  config: ServerConfig,
+  { client }: ServerTls,
+): Promise<Services> {
   const { withRelay } = await import('./relay/start.ts');
-  const context = (): SecureContext | null =>
-    client && createSecureContext(client.copyCredentials().contexts.dial);
-  return { ...services, handlers: withRelay(member, services.handlers, context) };
+  const tlsOptions = (): SecureContextOptions => client?.copyCredentials().contexts.dial ?? {};
+  return { ...services, handlers: withRelay(member, services.handlers, config, tlsOptions) };
 }
 
 /** A member can end during any wait of the start. */

@@ -4,8 +4,11 @@
  *
  * Messages pass as they are, with the caller's own token. A call that cannot be passed on goes to the
  * member's own handler, which turns it away. A member loads this module only if it starts as a follower.
+ *
+ * Many an etcd has no users, and admits whoever has a certificate. So the member shows its own only for
+ * callers who have shown one to it.
  */
-import type { SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import type { Client, ClientDuplexStream, Metadata, StatusObject } from '@grpc/grpc-js';
 import {
   type CallContext,
@@ -17,6 +20,8 @@ import {
   type UnaryCall,
 } from '@quorate/grpc-server';
 import { MoveState_Phase as Phase, services } from '@quorate/proto';
+import type { ServerConfig } from '../config/config.ts';
+import { isSecure } from '../config/urls.ts';
 import type { ServedMember } from '../member/views.ts';
 import { isLoginForMove } from '../services/auth/request-tests.ts';
 import { failStream } from '../services/streams.ts';
@@ -31,17 +36,32 @@ const PASSED_HEADERS = [...TOKEN_HEADERS, 'hasleader', 'client-api-version'];
 
 const same = (bytes: Buffer): Buffer => bytes;
 
-/** @param secureContext the member's certificate and authorities, for an etcd that has TLS */
+/** @param tlsOptions gives the member's certificate and authorities, for an etcd that has TLS */
 export function withRelay(
   member: ServedMember,
   handlers: HandlerTable,
-  secureContext: () => SecureContext | null,
+  config: ServerConfig,
+  tlsOptions: () => SecureContextOptions,
 ): HandlerTable {
   const { move, auth } = member;
-  const upstream = new Upstream(member.env, secureContext);
-  move.opened.add(() => upstream.close());
-  void member.halted.then(() => upstream.close());
-  const connect = (): Promise<Client | null> => upstream.client(move.state.sourceUrls, move.state.source);
+  const certified = new Upstream(member.env, 'with a certificate', () => createSecureContext(tlsOptions()));
+  const anonymous = new Upstream(member.env, 'without a certificate', () => {
+    const { cert: _cert, key: _key, ...rest } = tlsOptions();
+    return createSecureContext(rest);
+  });
+  for (const upstream of [certified, anonymous]) {
+    move.opened.add(() => upstream.close());
+    void member.halted.then(() => upstream.close());
+  }
+  // A call does not tell of a certificate that has no name, or that came through the gateway.
+  const areAllCertified =
+    Boolean(config.tls.client?.trustedCaFile) &&
+    [...config.listenClientUrls, ...config.listenClientHttpUrls].every(isSecure);
+
+  function connect({ peerCommonName }: CallContext): Promise<Client | null> {
+    const upstream = areAllCertified || peerCommonName !== '' ? certified : anonymous;
+    return upstream.client(move.state.sourceUrls, move.state.source);
+  }
 
   function isRelayed({ path, metadata, peerCommonName }: CallContext, request: Uint8Array | null): boolean {
     if (!move.isFollowing || member.ended) return false;
@@ -58,12 +78,12 @@ export function withRelay(
     if (handler.kind === 'stream')
       return {
         kind: 'stream',
-        open: (call) => (isRelayed(call, null) ? relayStream(connect(), call) : handler.open(call)),
+        open: (call) => (isRelayed(call, null) ? relayStream(connect(call), call) : handler.open(call)),
       };
     return {
       kind: 'unary',
       handle(request, call) {
-        if (isRelayed(call, request)) void relayUnary(connect(), Buffer.from(request), call);
+        if (isRelayed(call, request)) void relayUnary(connect(call), Buffer.from(request), call);
         else handler.handle(request, call);
       },
     };

@@ -1,6 +1,6 @@
 /** The connection of a following member to a member of etcd. */
 import { isIP } from 'node:net';
-import { checkServerIdentity, createSecureContext, type SecureContext } from 'node:tls';
+import { checkServerIdentity, type SecureContext } from 'node:tls';
 import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
 import { services, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { Env } from '../env.ts';
@@ -35,7 +35,8 @@ export function relayMetadata(): Metadata {
 
 export class Upstream {
   readonly #env: Env;
-  readonly #secureContext: () => SecureContext | null;
+  readonly #callers: string;
+  readonly #secureContext: () => SecureContext;
   readonly #log: ThrottledLog;
   #client: Client | null = null;
   #connecting: Promise<void> | null = null;
@@ -43,8 +44,10 @@ export class Upstream {
   #failedMs: number | null = null;
   #isClosed = false;
 
-  constructor(env: Env, secureContext: () => SecureContext | null) {
+  /** @param callers says in the log whose calls this connection is for */
+  constructor(env: Env, callers: string, secureContext: () => SecureContext) {
     this.#env = env;
+    this.#callers = callers;
     this.#secureContext = secureContext;
     this.#log = new ThrottledLog(env, LOG_INTERVAL_MS);
   }
@@ -87,7 +90,8 @@ export class Upstream {
     } catch (error) {
       this.#failedMs = this.#env.monotonicMs();
       const errors = (error as AggregateError).errors.map(String);
-      this.#log.log('', 'warn', 'cannot pass calls on to etcd, so clients are turned away', { urls, errors });
+      const fields = { callers: this.#callers, urls, errors };
+      this.#log.log('', 'warn', 'cannot pass calls on to etcd, so clients are turned away', fields);
     }
     for (const client of dialled) if (client !== this.#client) client.close();
   }
@@ -95,7 +99,7 @@ export class Upstream {
   #open({ protocol, host, hostname }: URL): Client {
     if (protocol !== 'https:') return new Client(host, credentials.createInsecure(), CHANNEL_OPTIONS);
     const name = hostname.replace(/^\[|\]$/g, '');
-    const secure = credentials.createFromSecureContext(this.#secureContext() ?? createSecureContext(), {
+    const secure = credentials.createFromSecureContext(this.#secureContext(), {
       checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
     });
     // The library would send an IP address as the server's name, which TLS and Node forbid.
