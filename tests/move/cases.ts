@@ -1,9 +1,10 @@
 /** What a live move must get right, from whichever release of etcd. */
 import { once } from 'node:events';
+import { cpSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import type { ServerCommand } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { eventually } from '../clients/support/program.ts';
+import { eventually, type Program } from '../clients/support/program.ts';
 import { endpointsOf, killing, LiveMove, open } from '../support/live-move.ts';
 
 /** In hexadecimal, a gRPC message with an `AlarmRequest` that raises CORRUPT. */
@@ -97,6 +98,42 @@ export function testMoves(command: () => ServerCommand | undefined): void {
     for (const user of ['ada:old', 'bob:old'])
       await expect(put(user)).rejects.toMatchObject({ code: 'AUTH_FAILED' });
     await put('bob:new');
+    expect(cutover.stdout).toContain('Users and roles could NOT be confirmed');
+  });
+
+  test("etcd's folder shows a change of users that came after its last answer", async () => {
+    await using move = await withUsers();
+    const member = move.etcd.members[0]!;
+    const cutover = (folder: string, stop = killing(move.etcd)) =>
+      move.migrate('cutover', `--etcd-data-dir=${folder}`, '--', 'sh', '-c', stop);
+    const restart = async () => {
+      await member.ended;
+      move.etcd.restart(member);
+      await eventually(() => open(endpointsOf(move.etcd), move.user).auth.status());
+    };
+    const mistyped = cutover(`${member.dataDirectory}-typo`);
+    expect(await mistyped.ended).not.toBe(0);
+    expect(mistyped.stderr).toContain('check --etcd-data-dir');
+
+    const refused = async (program: Program, cause: string) => {
+      expect(await program.ended).toBe(1);
+      expect(program.stderr).toContain(cause);
+      expect(await isReady(move)).toBe(false);
+    };
+    // The cutover is frozen, and so asks nothing between the change and the end of etcd.
+    const unseen = `kill -STOP $PPID; ${move.onEtcd('user delete ada')}; ${killing(move.etcd)}; kill -CONT $PPID`;
+    await refused(cutover(member.dataDirectory, unseen), 'changed just before etcd was gone');
+    await restart();
+
+    const stale = `${member.dataDirectory}-stale`;
+    cpSync(member.dataDirectory, stale, { recursive: true });
+    await refused(cutover(stale), 'lack the fence');
+    await restart();
+
+    const last = cutover(member.dataDirectory);
+    expect(await last.ended, last.stderr).toBe(0);
+    expect(last.stdout).not.toContain('confirmed');
+    expect(await open(endpointsOf(move.quorate), move.user).auth.listUsers()).toEqual(['bob', 'root']);
   });
 
   test('the copy stays closed if such a change cannot be carried over', async () => {

@@ -11,6 +11,12 @@ const flags: FlagSpecs = {
   'from-insecure-transport': { type: 'bool', default: 'true', help: 'Reach etcd without TLS' },
   'from-user': { type: 'string', default: '', help: 'username[:password] at etcd, with the role root' },
   'from-password': { type: 'string', default: '', help: 'Password at etcd' },
+  'etcd-data-dir': {
+    type: 'list',
+    default: '',
+    help: "Data directories of a majority of etcd's members, which confirm its users once it has stopped",
+  },
+  'etcd-wal-dir': { type: 'list', default: '', help: 'Their WAL directories, if they are elsewhere' },
   'skip-hash-check': {
     type: 'bool',
     default: 'false',

@@ -4,26 +4,20 @@
  */
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
-import { clusterPlan, filling } from './offline.ts';
+import { clusterPlan, etcdFoldersOf, filling } from './offline.ts';
 import { logNewMember, targetOf } from './snapshot.ts';
 
 export const fromEtcd: Run = async (context, line) => {
   if (line.args.length > 0) throw badArgs('migrate from-etcd takes no arguments');
-  const directories = line.flags.list('etcd-data-dir');
-  if (directories.length === 0) throw badArgs('--etcd-data-dir is required');
-  const walDirectories = line.flags.list('etcd-wal-dir');
-  if (walDirectories.length > 0 && walDirectories.length !== directories.length)
-    throw badArgs('give one --etcd-wal-dir for each --etcd-data-dir, in the same order');
+  if (line.flags.list('etcd-data-dir').length === 0) throw badArgs('--etcd-data-dir is required');
+  const etcdFolders = etcdFoldersOf(line);
   const target = targetOf(line);
   const migrated = await filling(context, 'Migrating', async (api, onProgress) =>
     api.migrateFromEtcd({
       onProgress,
       ...target,
       ...clusterPlan(api, line),
-      etcdFolders: directories.map((directory, at) => ({
-        directory,
-        walDirectory: walDirectories[at] ?? null,
-      })),
+      etcdFolders,
       assumeNewest: line.flags.bool('assume-newest'),
     }),
   );

@@ -1,7 +1,7 @@
 /** Shared helpers for commands that work on files. They load `@quorate/offline` on demand. */
 import { createRequire } from 'node:module';
 import { getSystemErrorMap } from 'node:util';
-import type { ClusterPlan } from '@quorate/offline';
+import type { ClusterPlan, EtcdFolder } from '@quorate/offline';
 import type { CommandLine } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode, systemErrorText } from '../exit.ts';
@@ -61,6 +61,13 @@ function plainText(error: Error & { code?: unknown; operation?: string; path?: s
   const { operation, path } = error;
   if (path === undefined) return text;
   return `${operation === undefined ? '' : `${operation} `}${path}: ${text}`;
+}
+
+export function etcdFoldersOf({ flags }: CommandLine): EtcdFolder[] {
+  const [directories, walDirectories] = [flags.list('etcd-data-dir'), flags.list('etcd-wal-dir')];
+  if (walDirectories.length > 0 && walDirectories.length !== directories.length)
+    throw badArgs('give one --etcd-wal-dir for each --etcd-data-dir, in the same order');
+  return directories.map((directory, at) => ({ directory, walDirectory: walDirectories[at] ?? null }));
 }
 
 /** The member and cluster to create, as given by the flags. */

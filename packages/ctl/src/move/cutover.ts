@@ -33,8 +33,10 @@ export const cutover: Run = async (context, line) => {
   const { signal, stop } = interruption(context);
   try {
     let status = await statusOf(sides);
-    if (status.phase === Phase.CUTTING || status.phase === Phase.SEALED) status = await settle(sides, status);
-    if (status.phase === Phase.OPEN) context.io.stdout('Quorate is open.\n');
+    const isHalfway = status.phase === Phase.CUTTING || status.phase === Phase.SEALED;
+    if (isHalfway) status = await settle(sides, status);
+    if (status.phase === Phase.OPEN)
+      context.io.stdout(`Quorate is open.\n${isHalfway ? sides.folders.reservation(status) : ''}`);
     else {
       const attached = await attach(sides, status, skipHashCheck, signal);
       await new Cutover(context, sides, signal).run(attached, line.args, skipHashCheck);
@@ -61,10 +63,11 @@ class Cutover {
   }
 
   async run(start: CopyStatus, stopCommand: readonly string[], skipHashCheck: boolean): Promise<void> {
-    const { source, copy } = this.#sides;
+    const { source, copy, folders } = this.#sides;
     const fence = this.#fence;
     await this.#refuseAlarms();
     const members = await locateMembers(source);
+    folders.checkMajority(members.voters);
     await source.include(members.urls);
     const heartbeat = setInterval(() => void copy.step({ fence }).catch(() => {}), HEARTBEAT_MS);
     try {
@@ -78,10 +81,10 @@ class Cutover {
       const sealed = await this.#seal(follower, members);
       follower[Symbol.dispose]();
       await this.#keepingUsers(sealed, () => this.#stopEtcd(stopCommand));
-      await copy.step({ fence, transition: { phase: Phase.OPEN } });
+      const opened = await copy.step({ fence, transition: { phase: Phase.OPEN } });
       const tookMs = Math.round(performance.now() - pausedMs);
       this.#context.io.stdout(
-        `Quorate is open at revision ${sealed.revision}. Writes paused for ${tookMs} ms.\n`,
+        `Quorate is open at revision ${sealed.revision}. Writes paused for ${tookMs} ms.\n${folders.reservation(opened)}`,
       );
     } catch (error) {
       clearInterval(heartbeat);
@@ -149,7 +152,7 @@ class Cutover {
 
   /** Copies the users and roles again whenever they change before etcd is gone. */
   async #keepingUsers(sealed: CopyStatus, stop: () => Promise<void>): Promise<void> {
-    const { source, copy } = this.#sides;
+    const { source, copy, folders } = this.#sides;
     const fence = this.#fence;
     const watch = new AuthWatch(source, sealed);
     this.#authWatch = watch;
@@ -177,11 +180,11 @@ class Cutover {
       await sleep(PROBE_MS, undefined, { signal: stopped.signal }).catch(() => {});
     }
     await stopping;
-    if (status.phase !== Phase.SEALED || !isSameAuth(watch.latest, status))
-      throw failure(
-        `users or roles changed while etcd was being stopped, and could not be copied (${problem}). ` +
-          'Quorate stays closed, so start etcd again',
-      );
+    const objection =
+      status.phase === Phase.SEALED && isSameAuth(watch.latest, status)
+        ? await folders.objection(status)
+        : `users or roles changed while etcd was being stopped, and could not be copied (${problem})`;
+    if (objection !== null) throw failure(`${objection}. Quorate stays closed, so start etcd again`);
   }
 
   /** What counts is that etcd has stopped serving, and not how the command has ended. */
@@ -210,7 +213,7 @@ class Cutover {
         const isOwn = status.fence === fence && [Phase.CUTTING, Phase.SEALED].some((p) => p === status.phase);
         if (isOwn) status = await settle(this.#sides, status, this.#authWatch);
         if (status.phase === Phase.OPEN) {
-          this.#context.io.stdout('Quorate is open.\n');
+          this.#context.io.stdout(`Quorate is open.\n${this.#sides.folders.reservation(status)}`);
           return;
         }
       }

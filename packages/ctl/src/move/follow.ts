@@ -18,6 +18,8 @@ import { hasCode } from './source.ts';
 
 const POLL_MS = 500;
 const REPORT_MS = 5_000;
+/** A problem that lasts is told again after this long. */
+const REPEAT_MS = 60_000;
 /** Comparing very many leases takes at most this share of the time. */
 const SYNC_SHARE = 0.1;
 /** A cutover without a heartbeat for this long counts as dead. */
@@ -31,7 +33,7 @@ export const follow: Run = async (context, line) => {
   await loadOfflineApi();
   const sides = await connectSides(context, line);
   const { signal, stop } = interruption(context);
-  let lastProblem = '';
+  let last = { problem: '', toldMs: 0 };
   while (!signal.aborted) {
     try {
       const status = await statusOf(sides);
@@ -42,7 +44,6 @@ export const follow: Run = async (context, line) => {
       if (status.phase !== Phase.FOLLOWING) await standBy(context, sides, status, signal);
       else {
         const attached = await attach(sides, status, line.flags.bool('skip-hash-check'), signal);
-        lastProblem = '';
         await keepInStep(context, sides, attached, signal);
       }
     } catch (error) {
@@ -52,9 +53,11 @@ export const follow: Run = async (context, line) => {
         stop();
         throw error instanceof CommandError ? error : failure(problem);
       }
-      if (problem !== lastProblem && !hasCode(error, 'MOVE_OUT_OF_STEP'))
+      const isNews = problem !== last.problem || performance.now() - last.toldMs >= REPEAT_MS;
+      if (isNews && !hasCode(error, 'MOVE_OUT_OF_STEP')) {
         context.io.stderr(`Trying again: ${problem}\n`);
-      lastProblem = problem;
+        last = { problem, toldMs: performance.now() };
+      }
       await sleep(POLL_MS);
     }
   }
@@ -121,4 +124,5 @@ async function standBy(
   }
   const { phase } = await settle(sides, status, watch);
   context.io.stderr(`A cutover stopped halfway, and was ${phase === Phase.OPEN ? 'finished' : 'undone'}.\n`);
+  if (phase === Phase.OPEN) context.io.stdout(sides.folders.reservation(status));
 }

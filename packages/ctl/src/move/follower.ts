@@ -11,6 +11,7 @@ import { type Event, Event_EventType, type Init, type MoveLease } from '@quorate
 import { CommandError, ExitCode } from '../exit.ts';
 import { isSameAuth } from './auth-watch.ts';
 import type { Copy, CopyStatus } from './copy.ts';
+import type { EtcdFolders } from './etcd-folders.ts';
 import { hasCode, type Source } from './source.ts';
 
 /** The watch is read on while a request is under way, up to this much. */
@@ -22,10 +23,12 @@ const HASH_ATTEMPTS = 20;
 const RETRY_MS = 250;
 const START_AGAIN = 'restore a new snapshot of etcd with --follow, and follow again';
 const COMPACTED = `etcd has compacted revisions that the copy still lacks: ${START_AGAIN}`;
+const FULL = 'the copy is full: restart its members with a larger --quota-backend-bytes, or compact etcd';
 
 export interface Sides {
   readonly source: Source;
   readonly copy: Copy;
+  readonly folders: EtcdFolders;
 }
 
 export class Follower implements Disposable {
@@ -169,6 +172,8 @@ export function failure(message: string): CommandError {
 
 function explained(error: unknown): unknown {
   if (hasCode(error, 'COMPACTED')) return failure(COMPACTED);
+  // This may pass, so it does not end `follow`.
+  if (hasCode(error, 'NO_SPACE')) return new Error(FULL);
   return hasCode(error, 'MOVE_DIVERGED') ? failure(`the copy differs from etcd: ${START_AGAIN}`) : error;
 }
 

@@ -9,6 +9,7 @@ import type { Source } from './source.ts';
 
 export interface Members {
   readonly ids: ReadonlySet<bigint>;
+  readonly voters: number;
   /** Each member is at one of these. */
   readonly urls: readonly string[];
 }
@@ -30,5 +31,6 @@ export async function locateMembers(source: Source): Promise<Members> {
       );
   };
   await Promise.all(members.map(locate));
-  return { ids: new Set(members.map(({ id }) => id)), urls };
+  const voters = members.filter(({ isLearner }) => !isLearner).length;
+  return { ids: new Set(members.map(({ id }) => id)), voters, urls };
 }

@@ -2,17 +2,22 @@
 import type { Client } from '@quorate/client/core';
 import { MoveState_Phase as Phase } from '@quorate/proto';
 import type { CommandLine } from '../command.ts';
+import { etcdFoldersOf } from '../commands/offline.ts';
 import { otherClusterOptions } from '../commands/other-cluster.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import { type AuthWatch, isSameAuth } from './auth-watch.ts';
 import { Copy, type CopyStatus } from './copy.ts';
+import { EtcdFolders } from './etcd-folders.ts';
 import { compareHashes, Follower, failure, type Sides } from './follower.ts';
 import { Source } from './source.ts';
 
-export async function connectSides(context: Context, { flags }: CommandLine): Promise<Sides> {
+export async function connectSides(context: Context, line: CommandLine): Promise<Sides> {
+  const { flags } = line;
   const from = flags.list('from');
   if (from.length === 0) throw badArgs("--from is required: the endpoints of etcd's members");
+  const folders = new EtcdFolders(etcdFoldersOf(line), context.timeoutMs);
+  await folders.checkPaths();
   const copy = new Copy(context, await context.connectOptions(await context.endpoints()));
   const options = await otherClusterOptions(context.io, from, flags, 'from', 'Password at etcd: ');
   const connect = (endpoints: readonly string[]): Promise<Client> =>
@@ -21,7 +26,7 @@ export async function connectSides(context: Context, { flags }: CommandLine): Pr
   const urls = [
     ...new Set(from.map((text) => (/^\w+:\/|^unixs?:/.test(text) ? text : `${scheme}://${text}`))),
   ];
-  return { copy, source: new Source(await connect(urls), urls, connect) };
+  return { copy, folders, source: new Source(await connect(urls), urls, connect) };
 }
 
 /** @throws CommandError if the cluster was not made for a move */
@@ -81,15 +86,18 @@ export async function liftOldFence({ source }: Sides, { fence }: CopyStatus): Pr
 /**
  * Ends a cutover whose process is gone. It is finished if only the opening was left, and otherwise given up.
  * `attach` then lifts its fence.
- * @param watch without it, etcd's users are taken to be those of the copy
+ * @param watch without it or etcd's folders, etcd's users are taken to be those of the copy
  */
 export async function settle(
-  { source, copy }: Sides,
+  { source, copy, folders }: Sides,
   status: CopyStatus,
   watch?: AuthWatch,
 ): Promise<CopyStatus> {
   const { phase, fence } = status;
   const opens =
-    phase === Phase.SEALED && !(await source.isServing()) && isSameAuth(watch?.latest ?? status, status);
+    phase === Phase.SEALED &&
+    !(await source.isServing()) &&
+    isSameAuth(watch?.latest ?? status, status) &&
+    (await folders.objection(status)) === null;
   return copy.step({ fence, transition: { phase: opens ? Phase.OPEN : Phase.FOLLOWING } });
 }
