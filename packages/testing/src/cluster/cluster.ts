@@ -214,10 +214,14 @@ export class Cluster {
     await Promise.all(
       members.map(async (member) => {
         let last = 'nothing tried';
+        let patienceMs = 1000;
         while (performance.now() < giveUp) {
           if (!member.isRunning) throw new Error(`${member.name} ended:\n${member.output().slice(-4000)}`);
-          const result = await this.read(member, 1000);
+          const askedMs = performance.now();
+          const result = await this.read(member, patienceMs);
           if (result.ok) return;
+          // On a busy machine, a member that serves may need more than a second for every answer.
+          if (performance.now() - askedMs > 0.9 * patienceMs) patienceMs = Math.min(2 * patienceMs, 8000);
           last = result.error;
           await sleep(20);
         }
