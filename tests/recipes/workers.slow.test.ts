@@ -1,8 +1,10 @@
 /** `Queue.consume`, with its steps run by the member, and by the client as against etcd. */
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Namespace, prefix, toText } from '@quorate/client';
 import { localError } from '@quorate/client/internal';
 import { type ConsumeOptions, type Job, Queue } from '@quorate/client/recipes';
-import { services } from '@quorate/proto';
+import { services, type TxnResponse } from '@quorate/proto';
 import { startTestCluster, type TestCluster } from '@quorate/testing/test-cluster';
 import * as v from 'valibot';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -188,6 +190,63 @@ describe.each(RUNNERS)('run by %s', (runner) => {
     expect(textsOf(await queue.takeMany(5, NOW))).toEqual(['slow', 'waits']);
   });
 
+  test('onError gets a failure during a drain, but not the stop itself', async () => {
+    await pushAll(['fails', 'obeys', 'sleeps']);
+    const error = new Error('mail server down');
+    const onError = vi.fn();
+    const handler = vi.fn(async ({ value, stopping }: Job) => {
+      if (toText(value) === 'sleeps') await sleep(HOUR_MS, null, { signal: stopping });
+      await once(stopping, 'abort');
+      throw toText(value) === 'fails' ? error : stopping.reason;
+    });
+    const stop = start(queue, handler, { concurrency: 3, graceMs: HOUR_MS, onError });
+    await eventually(() => expect(handler).toHaveBeenCalledTimes(3));
+    await stop();
+    expect(onError.mock.calls.map(([thrown]) => thrown)).toEqual([error]);
+    expect((await queue.takeMany(5, NOW)).map(({ attempt }) => attempt)).toEqual([1, 1, 1]);
+  });
+
+  test('a worker with one handler runs the items that were lost together elsewhere', async () => {
+    await pushAll('abc');
+    await queue.takeMany(3, NOW);
+    await expireClaims();
+    const handler = vi.fn();
+    const stop = start(queue, handler, { maxAttempts: 1 });
+    await statsAre({ ready: 0, delivered: 0 });
+    await stop();
+    expect(textsOf(handler.mock.calls.flat())).toEqual(['a', 'b', 'c']);
+    expect(await queue.deadLetters()).toEqual([]);
+  });
+
+  test('an idle worker forgets old ids, which could otherwise keep a prefix full for ever', async () => {
+    await queue.pushMany(['a', 'b'], { ids: ['a', 'b'] });
+    const stop = start(queue, () => {});
+    await statsAre({ ready: 0, delivered: 0, waiting: 1 });
+    const remembered = () =>
+      Promise.all(['ids/', 'forget/'].map((name) => app.kv.count(prefix(ROOT + name))));
+    expect(await remembered()).toEqual([2, 2]);
+    program.aheadMs = 2 * HOUR_MS;
+    await eventually(async () => expect(await remembered()).toEqual([0, 0]));
+    await stop();
+  });
+
+  test("the workers of one client do not undo each other's takes", async () => {
+    await pushAll(upTo(24));
+    let conflicts = 0;
+    program.onAnswer = (method, _, answer) => {
+      if (method === 'Txn' && !(answer as TxnResponse).succeeded) conflicts++;
+    };
+    const release = Promise.withResolvers<void>();
+    const handler = vi.fn(() => release.promise);
+    const stops = upTo(8).map(() => start(new Queue(program, 'q'), handler));
+    await statsAre({ delivered: 8 });
+    expect(conflicts).toBe(0);
+    release.resolve();
+    await statsAre({ ready: 0, delivered: 0 });
+    await Promise.all(stops.map((stop) => stop()));
+    expect(handler).toHaveBeenCalledTimes(24);
+  });
+
   test('it renews its lease, tells the handler of a loss, and buries what keeps getting lost', async () => {
     await queue.push('hangs');
     using renewals = vi.spyOn(program.lease, 'keepAliveOnce');
@@ -197,8 +256,11 @@ describe.each(RUNNERS)('run by %s', (runner) => {
     expect([program.fire(200_000), renewals.mock.calls.length]).toEqual([1, 1]);
     await expireClaims();
     program.fire(200_000);
+    await eventually(() => expect(handler).toHaveBeenCalledTimes(2));
+    await expireClaims();
+    program.fire(200_000);
     await statsAre({ dead: 1 });
-    expect(handler).toHaveBeenCalledOnce();
+    expect(handler).toHaveBeenCalledTimes(2);
     const [{ signal, stopping }] = handler.mock.calls[0]!;
     expect([signal.reason.code, stopping.aborted]).toEqual(['DELIVERY_LOST', false]);
     await stop();

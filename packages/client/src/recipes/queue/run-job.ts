@@ -27,6 +27,11 @@ export function burial(thrown: unknown): Verdict {
   return { fate: Fate.BURIED, reason: reasonOf(thrown).slice(0, MAX_REASON_LENGTH).toWellFormed() };
 }
 
+/** Some calls throw the reason of their signal, and others an error that has it as its cause. */
+function stemsFrom(error: unknown, reason: unknown): boolean {
+  return error === reason || (error instanceof Error && error.cause === reason);
+}
+
 const PRINTED = ['id', 'value', 'attempt', 'token'];
 
 export class JobRun<Value> {
@@ -48,12 +53,11 @@ export class JobRun<Value> {
   /** Rejects only with what `onError` or `backoff` throws. */
   async run(): Promise<Verdict> {
     const { host, claimed, aborter } = this;
-    const { maxAttempts, concurrency, onError, delayMsAfter } = host.settings;
+    const { maxAttempts, onError, delayMsAfter } = host.settings;
     const { id, token } = claimed;
     const attempt = Number(claimed.attempt);
     // An item that was lost together with others may only have been a neighbour of the one to blame.
-    const isToBlame = claimed.hasCrashedAlone || (claimed.hasCrashed && concurrency === 1);
-    if (isToBlame && attempt > maxAttempts)
+    if (claimed.hasCrashedAlone && attempt > maxAttempts)
       return { ...burial('its last attempt did not finish'), isUnattempted: true };
     let value = claimed.value as Value;
     try {
@@ -79,11 +83,12 @@ export class JobRun<Value> {
       await host.handle(job);
       return DONE;
     } catch (error) {
-      // The handler has probably obeyed a signal, so another worker may go on at once.
-      if (host.stopping.aborted) return UNATTEMPTED;
-      const isLost = aborter.signal.aborted;
-      onError?.(error, job);
-      if (isLost) return UNATTEMPTED;
+      const { stopping } = host;
+      const hasObeyedStop = stopping.aborted && (aborter.signal.aborted || stemsFrom(error, stopping.reason));
+      // The handler may only have obeyed a signal, so another worker may go on at once.
+      const isInterrupted = stopping.aborted || aborter.signal.aborted;
+      if (!hasObeyedStop) onError?.(error, job);
+      if (isInterrupted) return UNATTEMPTED;
       return attempt >= maxAttempts ? burial(error) : { fate: Fate.RELEASED, delayMs: delayMsAfter(attempt) };
     }
   }

@@ -4,7 +4,7 @@ import { concatBytes, toBytes } from '../../base/bytes.ts';
 import type { Clock } from '../../base/clock.ts';
 import { fromStatus } from '../../base/errors.ts';
 import type { CallOptions } from '../../base/options.ts';
-import { untilWon } from '../../keyspace/contention.ts';
+import { contend, untilWon } from '../../keyspace/contention.ts';
 import { absolute } from '../../kv/key-prefix.ts';
 import type { Comparison, Op } from '../../kv/txn.ts';
 import { clockOf, type RecipeClient } from '../client.ts';
@@ -105,10 +105,14 @@ export class StepRunner {
     if (response !== null) return { ...response.queue!, revision: Number(response.header?.revision) };
     // Only a member can grant a lease while the database is full.
     if (step.take?.lease === 0n) throw fromStatus(GrpcStatus.RESOURCE_EXHAUSTED, errorFacts.NO_SPACE.message);
-    return untilWon(options.signal, async () => {
+    const attempt = async (): Promise<Written | null> => {
       const decision = await this.decide(step, options);
       return decision && this.commit(decision, options);
-    });
+    };
+    // All takes want the oldest item, so of those that run at the same time only one can win.
+    return step.take !== undefined && !step.settlements?.length
+      ? contend(this.client, this.root, options.signal, attempt)
+      : untilWon(options.signal, attempt);
   }
 
   private async decide(step: Step, options: CallOptions): Promise<StepDecision | null> {

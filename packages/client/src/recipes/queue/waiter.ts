@@ -5,7 +5,7 @@
 import { between } from '../../base/range.ts';
 import { hasCode } from '../../base/waiting.ts';
 import { op } from '../../kv/txn.ts';
-import { keysRead, RECHECK_MS, Wait, type WaitOptions } from '../client.ts';
+import { countRead, keysRead, RECHECK_MS, Wait, type WaitOptions } from '../client.ts';
 import { Line, type Standing } from '../line.ts';
 import { countOps, countsOf } from './counts.ts';
 import { padded } from './keys.ts';
@@ -98,11 +98,18 @@ export class Waiter {
     const { result, ...standing } = await this.wait.read(() => {
       const nowMs = clock.wallMs();
       const notDue = between(`${root}due/${padded(Math.floor(nowMs) + 1)}`, `${root}due0`);
-      return this.line.read(...countOps(root, nowMs), op.get(notDue, { limit: 1, keysOnly: true }));
+      const oldIds = between(`${root}forget/`, `${root}forget/${padded(Math.floor(nowMs) + 1)}`);
+      return this.line.read(
+        ...countOps(root, nowMs),
+        op.get(notDue, { limit: 1, keysOnly: true }),
+        op.get(oldIds, { countOnly: true }),
+      );
     });
     const { ready, formerlyDelayed, length } = countsOf(result);
     const time = keysRead(result, length)[0]?.name.slice(`${root}due/`.length).split('-')[0];
-    // The first take moves the delayed items of an earlier release to where their times are seen.
-    return { ...standing, ready: ready + formerlyDelayed, dueMs: Number(time) || Number.POSITIVE_INFINITY };
+    // Only a take does chores. It moves the delayed items of an earlier release to where their times are
+    // seen, and it forgets old ids, which may fill a quota so that no item can come.
+    const chores = formerlyDelayed + Math.min(countRead(result, length + 1), 1);
+    return { ...standing, ready: ready + chores, dueMs: Number(time) || Number.POSITIVE_INFINITY };
   }
 }

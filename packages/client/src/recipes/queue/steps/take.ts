@@ -64,7 +64,6 @@ export function* take(plan: Plan, request: QueueTake): Reading<void> {
         id,
         attempt: BigInt(attempts),
         isAlone,
-        hasCrashed: isLost,
         hasCrashedAlone,
         hasValue: false,
         value: EMPTY_BYTES,
