@@ -1,6 +1,7 @@
 /** Shared sessions, permits, rate limits, schedules and shards: in a test cluster, and on etcd. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { AlarmRequest_AlarmAction, AlarmType, services } from '@quorate/proto';
 import { findEtcd, startEtcd } from '@quorate/testing';
 import { startTestCluster } from '@quorate/testing/test-cluster';
 import {
@@ -347,6 +348,42 @@ describe.each(kinds)('on %s', (kind) => {
       ]);
       await Promise.all(stops.map((each) => each()));
       expect(runs).toEqual(['01:00', '02:00', '03:00', '04:00']);
+    });
+
+    test('waits for room in a full store and repeats no tick, and shards wait too', async () => {
+      const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
+      const warned = (count: number) => eventually(() => expect(warn).toHaveBeenCalledTimes(count));
+      const { maintenance, rpc } = open();
+      onTestFinished(() => maintenance.disarm());
+      const alarm = {
+        action: AlarmRequest_AlarmAction.ACTIVATE,
+        memberID: (await app.kv.range('x')).header.memberId,
+        alarm: AlarmType.NOSPACE,
+      };
+      const clock = manualClock('2030-01-01T00:30Z');
+      const runs: string[] = [];
+      const work = async (scope: TickScope) => {
+        if (runs.push(hourOf(scope)) === 1)
+          await rpc.unary(services['etcdserverpb.Maintenance'].Alarm, alarm, 'write');
+      };
+      const stop = start(clock, '0 * * * *', work);
+      await keys(2);
+      await eventually(() => {
+        clock.set('2030-01-01T02:10Z');
+        expect(warn.mock.calls).toEqual([[expect.stringContaining('"job" has to wait for room')]]);
+      });
+      const stopEarly = start(clock, '0 * * * *', work);
+      await warned(2);
+      await stopEarly();
+      const [stopping, owned] = [new AbortController(), Promise.withResolvers<unknown>()];
+      const owning = app.shards('one', 1, owned.resolve, { ...HOLD, signal: stopping.signal });
+      await warned(3);
+      await maintenance.disarm();
+      await owned.promise;
+      await reach(clock, '2030-01-01T02:10Z', '2030-01-01T03:00Z');
+      stopping.abort();
+      await Promise.all([owning, stop()]);
+      expect(runs).toEqual(['01:00', '02:00']);
     });
 
     test('reports the ticks that passed without a replica, and runs the latest', async () => {

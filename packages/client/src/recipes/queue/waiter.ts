@@ -6,6 +6,7 @@ import { between } from '../../base/range.ts';
 import { hasCode } from '../../base/waiting.ts';
 import { op } from '../../kv/txn.ts';
 import { countRead, keysRead, RECHECK_MS, Wait, type WaitOptions } from '../client.ts';
+import { isFull } from '../full-store.ts';
 import { Line, type Standing } from '../line.ts';
 import { countOps, countsOf } from './counts.ts';
 import { padded } from './keys.ts';
@@ -24,11 +25,6 @@ const WAITER_TTL_SEC = 10;
 const RECHECK_MS_PER_WAITER = 100;
 const MAX_RECHECK_MS = 30_000;
 const MAX_WOKEN = 40;
-
-/** Whether the database or the prefix has no room for a write. */
-export function isFull(error: unknown): boolean {
-  return hasCode(error, 'NO_SPACE', 'QUOTA_EXCEEDED');
-}
 
 export class Waiter {
   readonly wait: Wait;

@@ -12,11 +12,12 @@ import { localError } from '../../base/errors.ts';
 import { prefix } from '../../base/range.ts';
 import { hasCode, isOutage, throughOutages } from '../../base/waiting.ts';
 import { discard, RECHECK_MS } from '../client.ts';
+import { isFull } from '../full-store.ts';
 import { leaseForClaims, Renewal } from './claim-lease.ts';
 import { type JobHost, JobRun, UNATTEMPTED, type Verdict } from './run-job.ts';
 import { type Claimed, MAX_SETTLED, type StepOutcome, type StepRunner } from './run-step.ts';
 import { MAX_TAKEN } from './steps/take.ts';
-import { isFull, Waiter } from './waiter.ts';
+import { Waiter } from './waiter.ts';
 
 /** A lease of the worker, with the jobs on it that are not settled yet. */
 interface Holding<Value> {

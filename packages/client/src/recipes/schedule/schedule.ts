@@ -7,12 +7,13 @@
  */
 import { checkOptions, is, type Rules } from '../../base/check-options.ts';
 import { localError } from '../../base/errors.ts';
-import { isOutage, sleep, throughOutages, throwIfAborted } from '../../base/waiting.ts';
+import { isOutage, sleep, throwIfAborted } from '../../base/waiting.ts';
 import { HOLD_RULES, type HoldOptions, type LockScope, whileLeader } from '../../concurrency/scopes.ts';
 import { readWithLeader } from '../../keyspace/following.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { compare, op } from '../../kv/txn.ts';
 import { keysRead } from '../client.ts';
+import { runThroughFullStore, throughFullStore } from '../full-store.ts';
 import { report } from '../report.ts';
 import { Calendar, type Timetable } from './calendar.ts';
 import { keysOf, type Progress, parseProgress } from './progress.ts';
@@ -88,7 +89,12 @@ export async function schedule(
     new Runner(job, scope).run().catch((error: unknown) => {
       if (!(error instanceof Superseded)) throw error;
     });
-  while (!signal?.aborted) await whileLeader(client, replicas, lead, { ttlSec, signal });
+  const run = (): Promise<void> => whileLeader(client, replicas, lead, { ttlSec, signal });
+  while (!signal?.aborted) await runThroughFullStore(subjectOf(name), run, signal);
+}
+
+function subjectOf(name: string): string {
+  return `the schedule "${name}"`;
 }
 
 /** One term of leadership. */
@@ -159,7 +165,7 @@ class Runner {
       // These say nothing about the job, so the next leader runs the tick again.
       if (this.scope.signal.aborted || isOutage(thrown)) throw thrown;
       error = (thrown instanceof Error ? thrown.message : String(thrown)).slice(0, MAX_ERROR_LENGTH);
-      await report(options.onError, `the schedule "${name}"`, thrown, new Date(tick));
+      await report(options.onError, subjectOf(name), thrown, new Date(tick));
     }
     return this.save({
       ...progress,
@@ -178,7 +184,7 @@ class Runner {
       .if(scope.guard, compare.modRevision(key, '=', this.modRevision))
       .do(op.put(key, text))
       .else(op.get(key));
-    const result = await throughOutages(() => write.commit(), { signal: scope.signal });
+    const result = await throughFullStore(subjectOf(this.job.name), () => write.commit(), scope.signal);
     const [found] = result.succeeded ? [] : keysRead(result, 0);
     // An attempt without an answer may have written it.
     if (!result.succeeded && found?.text !== text) throw new Superseded();

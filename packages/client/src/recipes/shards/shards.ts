@@ -8,7 +8,7 @@ import { checkOptions, is, type Rules } from '../../base/check-options.ts';
 import { localError } from '../../base/errors.ts';
 import { prefix } from '../../base/range.ts';
 import type { TxnResult } from '../../base/response.ts';
-import { anySignal, sleep, throughOutages, throwIfAborted, untilAborted } from '../../base/waiting.ts';
+import { anySignal, sleep, throwIfAborted, untilAborted } from '../../base/waiting.ts';
 import { Agreement } from '../../concurrency/agreement.ts';
 import type { LeaseSession } from '../../concurrency/lease-session.ts';
 import { HOLD_RULES, type HoldOptions, type LockScope, withSessions } from '../../concurrency/scopes.ts';
@@ -16,6 +16,7 @@ import { eventsAfter, readWithLeader } from '../../keyspace/following.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { absolute } from '../../kv/key-prefix.ts';
 import { compare, op, type Txn } from '../../kv/txn.ts';
+import { runThroughFullStore, throughFullStore } from '../full-store.ts';
 import { checkName } from '../names.ts';
 import { report } from '../report.ts';
 import { Layout, MAX_SHARDS, ownerKey, replicaKey, SHARDS_PREFIX } from './layout.ts';
@@ -68,9 +69,14 @@ export async function shards(
     count,
     (theirs) => `"${name}" is in use with ${theirs} shards, and this call asks for ${count}`,
   );
-  await withSessions(client, options, (session) =>
-    new Replica({ name, count, agreement, work, options }, session).run(),
-  );
+  const job = { name, count, agreement, work, options };
+  const run = (): Promise<void> =>
+    withSessions(client, options, (session) => new Replica(job, session).run());
+  await runThroughFullStore(subjectOf(name), run, options.signal);
+}
+
+function subjectOf(name: string): string {
+  return `the set of shards "${name}"`;
 }
 
 /** A replica for the time of one session. */
@@ -144,7 +150,7 @@ class Replica {
   }
 
   private commit(txn: Txn): Promise<TxnResult> {
-    return throughOutages(() => txn.commit(), { signal: this.signal });
+    return throughFullStore(subjectOf(this.job.name), () => txn.commit(), this.signal);
   }
 
   /** Ends the tasks of lost shards, begins those of new ones, and ends those beyond the share. */
