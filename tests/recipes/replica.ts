@@ -23,6 +23,7 @@ export interface ReplicaSettings {
   readonly journal: string;
   /** From this time on, the replicas' time of day runs `SPEED` times too fast. */
   readonly sinceMs: number;
+  /** Such a replica never ends the run that follows its first report, so that it is killed within a tick. */
   readonly reportsMissed: boolean;
   /** How many replicas there are. The more, the less often each calls, so that a small machine keeps up. */
   readonly crowd: number;
@@ -55,6 +56,7 @@ async function serve({ endpoints, journal, sinceMs, reportsMissed, crowd }: Repl
   const record = (event: ReplicaEvent): void => appendFileSync(journal, `${JSON.stringify(event)}\n`);
   /** All processes of a machine share this clock. */
   const nowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
+  let hasReported = false;
 
   /** @returns the revision, or null if the holder is one of the past */
   async function write({ guard }: LockScope): Promise<number | null> {
@@ -76,8 +78,9 @@ async function serve({ endpoints, journal, sinceMs, reportsMissed, crowd }: Repl
   async function runTick(scope: TickScope): Promise<void> {
     const revision = await write(scope);
     const { tick, attempt, revision: token } = scope;
-    if (revision !== null)
-      record({ kind: 'run', pid: process.pid, tick: tick.getTime(), token, attempt, revision });
+    if (revision === null) return;
+    record({ kind: 'run', pid: process.pid, tick: tick.getTime(), token, attempt, revision });
+    if (hasReported) await new Promise(() => {});
   }
 
   const ownShard = (scope: ShardScope): Promise<void> =>
@@ -96,8 +99,10 @@ async function serve({ endpoints, journal, sinceMs, reportsMissed, crowd }: Repl
     record({ kind: allowed ? 'admitted' : 'refused', startMs, endMs: nowMs() });
   }
 
-  const onMissed = ({ first, last }: MissedTicks): void =>
+  const onMissed = ({ first, last }: MissedTicks): void => {
+    hasReported = true;
     record({ kind: 'missed', first: first.getTime(), last: last.getTime() });
+  };
   const permitted = (): Promise<void> =>
     app.withPermit('p', PERMITS, (scope) => hold('permit', scope, () => sleep(200)), options);
   await Promise.all([

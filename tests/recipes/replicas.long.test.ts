@@ -86,10 +86,11 @@ test.each(KINDS)(
         ]);
       });
 
-    // The first runner reports the ticks that it misses, and its successors catch up.
+    // The first runner reports the ticks that it misses and dies within a run. Its successors catch up.
     start(true);
-    await eventually(() => expect(events('missed')).not.toEqual([]));
-    kill(await nextRunner());
+    await eventually(() => expect(events('run').at(-1)!.tick).toBeGreaterThan(events('missed')[0]!.last));
+    const cutShort = events('run').at(-1)!;
+    kill(cutShort.pid);
     for (let count = 0; count < PROCESSES; count++) start(false);
     await evenlySpread();
     const recorder = new HistoryRecorder({ nowNs: () => performance.now() * 1e6 });
@@ -131,6 +132,7 @@ test.each(KINDS)(
     const writes = Map.groupBy(events('write'), ({ what }) => what);
     const coverage = {
       runs: runs.length,
+      runAgain: runs.filter(({ tick, token }) => tick === cutShort.tick && token > cutShort.token).length,
       missed: events('missed').length,
       fenced: events('fenced').length,
       admitted: events('admitted').length,
@@ -138,7 +140,7 @@ test.each(KINDS)(
       permits: writes.get('permit')?.length ?? 0,
       locks: writes.get('lock')?.length ?? 0,
     };
-    console.log(JSON.stringify({ ...coverage, runAgain: runs.filter(({ attempt }) => attempt > 1).length }));
+    console.log(JSON.stringify(coverage));
     const holders = [...writes].flatMap(([what, ofOne]) => {
       const holds = [...Map.groupBy(ofOne, ({ holder }) => holder).values()].map((each) => ({
         token: each[0]!.token,
