@@ -263,6 +263,17 @@ describe.skipIf(CHROMIUM === null)('the console says only what it knows', () => 
     await running;
   });
 
+  test('Cluster says why a member of an older release has no figures', async () => {
+    const tab = await open('keys');
+    await tab.page.route('**/quorate/members', async (route) => {
+      const { members } = await (await route.fetch()).json();
+      await route.fulfill({ json: { members: members.map(({ member }) => ({ member, is_up: true })) } });
+    });
+    await tab.go('cluster');
+    await tab.sees('runs an older release');
+    await tab.page.unrouteAll({ behavior: 'ignoreErrors' });
+  });
+
   test('an error is in the language of the page', async () => {
     const tab = await open('access/roles', undefined, 'zh-CN');
     await tab.click('添加角色');
@@ -275,17 +286,40 @@ describe.skipIf(CHROMIUM === null)('logins', () => {
   /** This ends every token of the user. */
   const setPassword = (user: string, password: string) => admin.auth.changePassword(user, password);
 
-  test('turning authentication on locks nobody out, even if root had no password', async () => {
+  test('turning authentication on locks nobody out, even if root had no password, and a second try loses nothing', async () => {
     await admin.auth.addUser('root', null);
-    await admin.auth.grantRole('root', 'root');
+    await admin.auth.addRole('backups');
+    await admin.auth.grantRole('root', 'backups');
+    await admin.limits.set('root', { maxWatches: 5000 });
     const tab = await open('access');
     await tab.click('Turn it on');
     await tab.answer('Turn it on', { password: 'root-password', again: 'root-pasword' });
     await tab.sees('The two passwords differ');
     expect((await admin.auth.status()).enabled).toBe(false);
+    await tab.page.route('**/auth/user/add', (route) => route.abort());
     await tab.answer('Turn it on', { again: 'root-password' });
+    await tab.sees('The cluster cannot be reached', tab.dialog);
+    await tab.page.unrouteAll();
+    await tab.answer('Turn it on');
     await tab.sees('Turn authentication off');
     expect((await admin.auth.status()).enabled).toBe(true);
+    expect((await admin.auth.getUser('root')).roles).toEqual(['backups', 'root']);
+    expect(await admin.limits.get('root')).toMatchObject({ maxWatches: 5000 });
+    await admin.limits.delete('root');
+  });
+
+  test('a password that a user cannot have is not called saved', async () => {
+    await admin.auth.addUser('robot', null);
+    await admin.auth.addUser('eve', 'old');
+    const tab = await open('access/users', 'root');
+    await tab.click('Password', tab.row('robot'));
+    await tab.answer('Change', { password: 'new', again: 'new' });
+    await tab.sees('robot was added without a password');
+    await tab.click('Close', tab.dialog);
+    await tab.click('Password', tab.row(/^eve/));
+    await tab.confirm('Change', { password: 'new', again: 'new' });
+    await tab.sees('Saved.');
+    await tab.sees('root', tab.page.locator('.who'));
   });
 
   test('a lock is found behind 300 leases, with its holder, and can be revoked there', async () => {

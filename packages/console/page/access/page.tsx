@@ -1,5 +1,5 @@
 /** Access: users, roles, what follows from them, and quotas. */
-import { type Auth, isUnsupported, toBytes } from '@quorate/client/web';
+import { type Client, isUnsupported, toBytes, type UserLimit } from '@quorate/client/web';
 import type { VNode } from 'preact';
 import { errorText } from '../lib/errors.ts';
 import { t } from '../lib/preferences.ts';
@@ -85,6 +85,8 @@ function askEnableWithCertificates(): void {
 }
 
 function askEnableWithPassword(): void {
+  /** It is read once, because an attempt that fails may have deleted root. */
+  let old: OldRoot | undefined;
   ask({
     title: t('Turn authentication on?', '开启认证？'),
     body: (
@@ -96,7 +98,10 @@ function askEnableWithPassword(): void {
           )}
         </p>
         <NewPassword
-          hint={t('It replaces any password that root has now.', '它将替换 root 现有的密码。')}
+          hint={t(
+            'If root exists, it is deleted and added again with this password, its roles and its limits. If that fails midway, try again before you close this.',
+            '如果 root 已存在，会先删除，再以此密码及其原有角色和限额重新添加。若中途失败，请在关闭此窗口前重试。',
+          )}
           required
         />
       </>
@@ -104,28 +109,46 @@ function askEnableWithPassword(): void {
     action: t('Turn it on', '开启认证'),
     isDangerous: true,
     async run(answers) {
-      const [{ auth }, password] = [session().client, passwordOf(answers)];
-      await prepareRoot(auth, password);
-      await auth.enable();
+      const [{ client }, password] = [session(), passwordOf(answers)];
+      old ??= await readRoot(client);
+      await prepareRoot(client, password, old);
+      await client.auth.enable();
       await logIn('root', password);
       return t('Authentication is on.', '认证已开启。');
     },
   });
 }
 
+/** What the deletion of root takes with it. */
+interface OldRoot {
+  readonly roles: readonly string[];
+  readonly limit: UserLimit | null;
+}
+
+async function readRoot({ auth, limits }: Client): Promise<OldRoot> {
+  if (!(await auth.listUsers()).includes('root')) return { roles: [], limit: null };
+  const limit = await limits
+    .get('root')
+    .catch((error: unknown) => (isUnsupported(error) ? null : Promise.reject(error)));
+  return { roles: (await auth.getUser('root')).roles, limit };
+}
+
 /**
  * A cluster checks no password while authentication is off, so the only proof that one works is to set it.
- * A user that was added without a password ignores a new one, so root is added anew.
+ * A user that was added without a password ignores a new one, and no call tells whether root is such a user.
+ * So root is added anew.
  */
-async function prepareRoot(auth: Auth, password: string): Promise<void> {
+async function prepareRoot({ auth, limits }: Client, password: string, old: OldRoot): Promise<void> {
   if (toBytes(password).length > MAX_PASSWORD_BYTES)
     throw new Error(
       t(`A password has at most ${MAX_PASSWORD_BYTES} bytes.`, `密码最多 ${MAX_PASSWORD_BYTES} 字节。`),
     );
-  const old = (await auth.listUsers()).includes('root') ? await auth.getUser('root') : null;
-  if (old !== null) await auth.deleteUser('root');
+  if ((await auth.listUsers()).includes('root')) await auth.deleteUser('root');
   await auth.addUser('root', password);
-  for (const role of new Set(['root', ...(old?.roles ?? [])])) await auth.grantRole('root', role);
+  for (const role of new Set(['root', ...old.roles])) await auth.grantRole('root', role);
+  if (old.limit === null) return;
+  const { user, leases: _, ...bounds } = old.limit;
+  await limits.set(user, bounds);
 }
 
 function askDisable(): void {

@@ -1,6 +1,7 @@
-import type { User } from '@quorate/client/web';
+import type { Auth, User } from '@quorate/client/web';
 import { Plus, Users as UsersIcon } from 'lucide-preact';
 import type { VNode } from 'preact';
+import { hasCode } from '../lib/errors.ts';
 import { t } from '../lib/preferences.ts';
 import { mayAdminister, session } from '../lib/session.ts';
 import { Await, Button, Card, Empty, Field, Select, Table } from '../ui/parts.tsx';
@@ -152,14 +153,30 @@ function askRevoke(user: string, role: string): void {
 function askPassword(user: string): void {
   const body = (
     <NewPassword
-      hint={t('Clients that use the old one are logged out.', '使用旧密码的客户端将被登出。')}
+      hint={t(
+        'Clients that use the old one are logged out. A user that was added without a password cannot get one.',
+        '使用旧密码的客户端将被登出。创建时没有密码的用户无法设置密码。',
+      )}
       required
     />
   );
   askChange(
     { title: t(`Change the password of ${user}`, `修改 ${user} 的密码`), body, action: t('Change', '修改') },
-    (auth, answers) => auth.changePassword(user, passwordOf(answers)),
+    (auth, answers) => changePassword(auth, user, passwordOf(answers)),
   );
+}
+
+/** A user that was added without a password ignores a new one, which only a login shows. */
+async function changePassword(auth: Auth, user: string, password: string): Promise<void> {
+  await auth.changePassword(user, password);
+  const refusal = await auth.authenticate(user, password).catch((error: unknown) => error);
+  if (hasCode(refusal, 'NO_PASSWORD_USER'))
+    throw new Error(
+      t(
+        `${user} was added without a password, and cannot get one. Delete the user, and add it again.`,
+        `${user} 创建时没有密码，因此无法设置密码。请删除该用户后重新添加。`,
+      ),
+    );
 }
 
 function askDelete(user: string): void {

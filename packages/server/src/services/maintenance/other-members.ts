@@ -91,7 +91,10 @@ export function otherMemberHandlers(member: ServedMember, header: ResponseHeader
     const actor = request.task === Task.LEAD ? member.leader : request.memberId;
     if (actor === 0n) throw new DomainError('NO_LEADER');
     if (actor === member.memberId) await maintainHere(request);
-    else await ask(actor, MAINTAIN_CALL, MaintainRequest.encode(request), MAINTAIN_TIMEOUT_MS);
+    else
+      await ask(actor, MAINTAIN_CALL, MaintainRequest.encode(request), MAINTAIN_TIMEOUT_MS).catch(
+        throwForClient,
+      );
     return MaintainResponse.encode({ header: header.encode(0) });
   }
 
@@ -124,6 +127,15 @@ export function otherMemberHandlers(member: ServedMember, header: ResponseHeader
     }),
     unaryRoute(member, Maintain, (request, call) => replyWith(call, maintain(request))),
   ];
+}
+
+/** A client knows the codes of the registry, and not those between members. */
+function throwForClient(error: Error): never {
+  const code = error instanceof PeerError ? error.code : null;
+  if (code === 'PEER_METHOD') throw new DomainError('NOT_CAPABLE');
+  if (code === 'PEER_UNREACHABLE' || code === 'PEER_TIMEOUT')
+    throw new DomainError('TIMEOUT_DUE_TO_CONNECTION_LOST');
+  throw error;
 }
 
 function replyWith(call: UnaryCall, response: Promise<Uint8Array>): void {
