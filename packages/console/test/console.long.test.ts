@@ -228,6 +228,24 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
     cluster.forget(learner);
   });
 
+  test('a page whose member fails prefers one that serves to one of an older release', async () => {
+    const [own, older, newer] = cluster.members.map(({ endpoint }) => `http://${endpoint}`);
+    const tab = await openAsRoot();
+    const { page } = tab;
+    // The older one tells no state, and answers first.
+    const answered = Promise.withResolvers<void>();
+    await page.route(`${older}/console/site.json`, async (route) => {
+      const response = await route.fetch();
+      await route.fulfill({ response, json: { ...(await response.json()), state: undefined } });
+      answered.resolve();
+    });
+    await page.route(`${newer}/console/site.json`, (route) => answered.promise.then(() => route.continue()));
+    const moved = page.waitForRequest((call) => call.url().includes('/v3/') && !call.url().startsWith(own));
+    await page.route(`${own}/console/site.json`, (route) => route.abort());
+    expect(new URL((await moved).url()).origin).toBe(newer);
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+  });
+
   test('the page outlives the member that served it, tells of an outage, and recovers by itself', async () => {
     const [first, second, third] = cluster.members;
     const tab = await openAsRoot('live?prefix=/config/');
@@ -249,6 +267,7 @@ describe.skipIf(CHROMIUM === null)('the console', () => {
     await reloaded.sees('All keys');
     await second!.end('SIGKILL');
     await reloaded.sees('This member has no leader');
+    await reloaded.sees('a survivor may have newer data');
     await reloaded.page.reload();
     await reloaded.sees('Fewer than a majority');
     await reloaded.sees('No answer', reloaded.row('m2'));

@@ -18,8 +18,8 @@ export function Outage(): VNode | null {
     'no-leader': [
       t('This member has no leader.', '该成员没有领导者。'),
       t(
-        'Reads, writes and logins wait until more than half of the members are up and can reach each other. Start the members that are down, or mend the network. If most are lost for good, restore the cluster from a backup.',
-        '在过半成员恢复并能互相通信之前，读写和登录都会等待。请启动宕机的成员或修复网络。如果多数成员已永久丢失，请从备份恢复集群。',
+        'Reads, writes and logins wait until more than half of the members are up and can reach each other. Start the members that are down, or mend the network. If most are lost for good, see “When the majority is lost” in the manual: a survivor may have newer data than any backup.',
+        '在过半成员恢复并能互相通信之前，读写和登录都会等待。请启动宕机的成员或修复网络。如果多数成员已永久丢失，请参阅手册中的“When the majority is lost”：幸存成员的数据可能比任何备份都新。',
       ),
     ],
     learner: [

@@ -118,7 +118,10 @@ async function beat(): Promise<void> {
   const began = clients;
   let found = await check().catch(healthAfter);
   if (found !== 'ok' && found !== 'login') {
-    const better = await findMember((other) => other.state === 'ok' || found === 'offline');
+    // Any member is better than none, but one of an older release has no state and cannot list the others.
+    const better =
+      (await findMember(({ state }) => state === 'ok')) ??
+      (found === 'offline' ? await findMember(() => true) : null);
     endpoint = better ?? endpoint;
     if (better !== null) found = await check().catch(healthAfter);
   }
