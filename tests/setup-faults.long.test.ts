@@ -56,6 +56,7 @@ describe('pods', () => {
       'pod',
       ...set,
       `--name=p-${n}`,
+      `--key-dir=${top}/tmp-${n}`,
       `--metrics-port=${ports[7]}`,
       '--flag=quota-backend-bytes=1',
     );

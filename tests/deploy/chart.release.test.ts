@@ -156,7 +156,8 @@ describe.skipIf(!hasConda())('the chart', () => {
     }
     /** Like the kubelet, this restarts a pod that ends by itself, as a removed member does. */
     function start(n) {
-      const pod = run(find('StatefulSet'), `quorate-${n}`, `--metrics-port=${ports[2]}`);
+      const own = [`--metrics-port=${ports[2]}`, `--key-dir=${top}/tmp-${n}`];
+      const pod = run(find('StatefulSet'), `quorate-${n}`, ...own);
       pods.set(n, pod);
       void pod.ended.then(([code]) => code === 0 && pods.get(n) === pod && start(n));
     }

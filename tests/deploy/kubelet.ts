@@ -137,7 +137,7 @@ export class Kubelet implements AsyncDisposable {
       `--client-port=${this.#ports[0]}`,
       `--peer-port=${this.#ports[1]}`,
     ];
-    if (isMember) words.push(`--metrics-port=${this.#ports[2]}`);
+    if (isMember) words.push(`--metrics-port=${this.#ports[2]}`, `--key-dir=${mounts}/tmp`);
     if (spec.automountServiceAccountToken !== false) {
       const { json } = await this.#plane.call(
         'POST',

@@ -70,6 +70,8 @@ spec:
             {{- include "quorate.setArguments" . | nindent 12 }}
             - --replicas=$(REPLICAS)
             - --name=$(POD_NAME)
+            # The volume keeps a link to this folder, so it must also exist after a rollback to an earlier chart.
+            - --key-dir=/tmp
             {{- range list "" (printf ".%s" .Release.Namespace) (printf ".%s.svc" .Release.Namespace) (printf ".%s.svc.cluster.local" .Release.Namespace) }}
             - --other-host={{ $name }}-client{{ . }}
             {{- end }}

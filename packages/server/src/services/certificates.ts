@@ -140,7 +140,9 @@ export function certificateHandlers(
     }),
     route(Quorate.AuthorityRotate, async ({ finish }, propose) => {
       if (authority().trust().isExternal)
-        throw new NotReadyError("this cluster's authorities are kept in a Secret, which it cannot replace");
+        throw new NotReadyError(
+          "this cluster's authorities are kept in a Secret: replace that with `helm upgrade --set authoritySecret`, in the three steps of docs/operations/kubernetes.md",
+        );
       requireFeature();
       const rotation = finish ? endOf(member, authority()) : await beginningOf(member, authority());
       if (rotation === null) return {};

@@ -14,7 +14,7 @@
  * an order that leaves the folder usable after each.
  */
 import { createPrivateKey, hash, type KeyObject, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseCertificates } from '@quorate/go-compat/tls';
 import { DAY_MS, keyToPem } from './certificates.ts';
@@ -122,6 +122,13 @@ export class Pki {
 
   markExternal(): void {
     replaceFile(join(this.#folder, 'external'), '');
+  }
+
+  /** Makes the folder a link to another. Files that it held itself are deleted, so `create` must follow. */
+  keepIn(directory: string): void {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    rmSync(this.#folder, { recursive: true, force: true });
+    symlinkSync(directory, this.#folder);
   }
 
   /** Whether a token with this pin is, or once was, one of this cluster. */

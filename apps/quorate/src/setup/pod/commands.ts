@@ -1,7 +1,7 @@
 /** `quorate pod`, `resize` and `roll`, which the Helm chart runs. */
 import { createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { ConfigError, findFlag, parseValue, UsageError } from '@quorate/server';
 import type { PemPair } from '@quorate/server/pki';
 import type { Flags, SetupFolder } from '../folder.ts';
@@ -14,7 +14,14 @@ import { roll } from './roll.ts';
 
 const LIST = { type: 'string', multiple: true, default: [] as string[] } as const;
 const SET = { ...PORTS, hosts: text(''), replicas: text(), 'authority-dir': text('') };
-const POD = { ...SET, name: text(''), 'metrics-port': text('2381'), 'other-host': LIST, flag: LIST };
+const POD = {
+  ...SET,
+  name: text(''),
+  'key-dir': text(''),
+  'metrics-port': text('2381'),
+  'other-host': LIST,
+  flag: LIST,
+};
 const OPTIONS = {
   pod: POD,
   resize: { ...SET, 'former-replicas': text('') },
@@ -50,9 +57,11 @@ export async function runPodCommand(
   }
   const ordinal = /-(\d+)$/.exec(values.name!)?.[1];
   if (ordinal === undefined) throw new UsageError("--name must end with the pod's ordinal, as in quorate-0");
+  if (!values['key-dir']) throw new UsageError('--key-dir must name a folder that ends with the pod');
   await preparePod(folder, set, {
     name: values.name!,
     ordinal: Number(ordinal),
+    keyDirectory: resolve(values['key-dir']),
     metricsPort: numberOf(values, 'metrics-port', 65_535),
     otherHosts: lists['other-host']!,
     flags: flagsOf(lists.flag!),

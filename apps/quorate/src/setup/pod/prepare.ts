@@ -18,6 +18,8 @@ import { ASK_TIMEOUT_MS, hostAt, NotYet, ordinals, type PodSet, REPLICAS_KEY, un
 export interface Pod {
   readonly name: string;
   readonly ordinal: number;
+  /** A folder outside the volume, which ends with the pod. */
+  readonly keyDirectory: string;
   readonly metricsPort: number;
   /** Further names for its certificate, such as that of a Service. */
   readonly otherHosts: readonly string[];
@@ -34,6 +36,8 @@ export async function preparePod(folder: SetupFolder, set: PodSet, pod: Pod): Pr
   };
   const peerUrl = urlOf(place.host, place.peerPort);
   mkdirSync(folder.path, { recursive: true, mode: 0o700 });
+  // A volume outlasts its member, and with these keys it would give root to whoever finds it.
+  folder.pki.keepIn(pod.keyDirectory);
   await folder.pki.create(pod.name, [place.host, ...pod.otherHosts], set.authorities);
   folder.pki.markExternal();
   // A pod that is being removed has an ordinal beyond the others.
