@@ -76,6 +76,7 @@ test('mistakes are refused with their cause, and only root may ask', async () =>
   expect(await errorOf('cert revoke ap')).toContain('there is no such user');
   expect(await errorOf(`cert revoke --file=${top}/kept/ca.crt`)).toContain("an authority's certificate");
   expect(await errorOf(`cert revoke --file=${top}/kept/client.key`)).toContain('client.key: ');
+  expect(await errorOf(`cert revoke --file=${top}/kept`)).toContain('kept/client.crt');
   await expect(issueUserCertificate(join(top, 'a'), 'app', 60_000)).rejects.toThrow('has issued itself');
   const { certificates } = clientAt(portOf('a'), issued('kept'));
   for (const call of [
@@ -186,6 +187,13 @@ test("join starts the folder's member with its first token, and refuses that of 
     code: 1,
     output: expect.stringContaining('another cluster'),
   });
+  // A recovered cluster's tokens have the same pin.
+  const recovered = commands[0].with(3, commands[0][3].replace(/.{22}$/, 'A'.repeat(22)));
+  for (const name of ['a', 'b'])
+    expect(await quorate(name, ...recovered).ended).toMatchObject({
+      code: 1,
+      output: expect.stringContaining('did not join with this token'),
+    });
   expect((await quorate('b', ...commands[0], '--host=127.0.0.9').ended).output).toContain(
     'quorate readdress',
   );

@@ -68,15 +68,28 @@ export async function runSetupCommand(
 
 /** A command that is run again starts the folder's member, which must be the one that it describes. */
 function checkIsSameMember(folder: SetupFolder, { token, host }: Values): void {
-  if (token && !folder.pki.knowsPin(parseToken(token).pin))
-    throw new ConfigError(
-      `${folder.path} holds a member of another cluster than the token's. Name another folder in QUORATE_DIR, or erase this one if that member is no longer needed`,
-    );
+  if (token) checkToken(folder, parseToken(token));
   const present = hostOf(folder.endpoint);
   if (host !== undefined && parseHost(host) !== parseHost(present))
     throw new ConfigError(
       `the member in ${folder.path} has the host ${present}. Leave out --host, or move it with \`quorate readdress --host ${parseHost(host)}\``,
     );
+}
+
+/**
+ * A recovered cluster has the authorities of the lost one, so the pin does not tell them apart. If its tokens
+ * started the old members, both clusters would take writes. A join that was interrupted may need a new token.
+ */
+function checkToken(folder: SetupFolder, { pin, secret }: { pin: string; secret: string }): void {
+  const advice = 'Name another folder in QUORATE_DIR, or erase this one if that member is no longer needed';
+  if (!folder.pki.knowsPin(pin))
+    throw new ConfigError(`${folder.path} holds a member of another cluster than the token's. ${advice}`);
+  if (folder.mayHaveJoinedWith(secret)) return;
+  if (folder.unfinished?.kind !== 'join')
+    throw new ConfigError(
+      `${folder.path} holds a member that did not join with this token, such as a removed one or one from before a recovery. ${advice}`,
+    );
+  folder.rememberToken(secret);
 }
 
 async function runInit(folder: SetupFolder, place: Place, values: Values): Promise<void> {
@@ -88,6 +101,7 @@ async function runInit(folder: SetupFolder, place: Place, values: Values): Promi
   await folder.pki.create(place.name, [place.host], null);
   const backup = values['backup-to'] === undefined ? {} : await backupFlags(folder, values['backup-to']);
   const token = randomBytes(8).toString('hex');
+  folder.rememberToken(null);
   folder.markUnfinished(unfinished);
   folder.configure(place, { 'initial-cluster-token': token, ...DEFAULT_FLAGS, ...backup });
   // A mistake in the flags must not leave a folder that counts as set up.

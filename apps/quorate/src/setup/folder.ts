@@ -4,11 +4,12 @@
  *     quorate.yaml   the configuration, which is written last
  *     pki/           the authorities and this member's certificates
  *     endpoint       this member's client URL, for ctl
+ *     tokens         the hashes of the tokens that this member has joined with, none if it is the first
  *     unfinished     what is left to do once the member runs
  *     data/          the data folder
  */
-import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { hash, randomBytes } from 'node:crypto';
+import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { type Client, connect } from '@quorate/client';
@@ -72,6 +73,18 @@ export class SetupFolder {
 
   markFinished(): void {
     rmSync(join(this.path, 'unfinished'));
+  }
+
+  /** @param secret that of a token, or null for the first member, which has none */
+  rememberToken(secret: string | null): void {
+    const line = secret === null ? '' : `${hash('sha256', secret)}\n`;
+    appendFileSync(join(this.path, 'tokens'), line, { mode: 0o600, flush: true });
+  }
+
+  /** Release 0.2 kept no record, so its member may have joined with any token. */
+  mayHaveJoinedWith(secret: string): boolean {
+    const file = join(this.path, 'tokens');
+    return !existsSync(file) || readFileSync(file, 'utf8').includes(hash('sha256', secret));
   }
 
   connectAsRoot(endpoints: readonly string[] = [this.endpoint]): Client {

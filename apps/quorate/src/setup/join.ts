@@ -38,6 +38,7 @@ export async function joinCluster(folder: SetupFolder, place: Place, options: Jo
   });
   await folder.pki.create(place.name, [place.host], authorities);
   folder.pki.rememberPins([options.pin]);
+  folder.rememberToken(options.secret);
   folder.markUnfinished({ kind: 'join', memberId, endpoints });
   folder.configure(place, flags);
   rmSync(claimFile);

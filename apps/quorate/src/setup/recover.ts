@@ -90,6 +90,7 @@ async function fill(
   say(`Restored revision ${revision}, as of ${new Date(timeMs).toISOString()}. Later writes are lost.`);
   await folder.pki.create(place.name, [place.host], setup.authorities);
   const flags = carrySettings(setup, folder, place, say);
+  folder.rememberToken(null);
   folder.markUnfinished({ kind: 'init', invitePort, invitations });
   const backupTo = absolute(values['backup-to'] || source.location);
   folder.configure(place, { ...flags, 'backup-to': backupTo, 'initial-cluster-token': token });

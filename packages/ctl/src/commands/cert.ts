@@ -1,6 +1,6 @@
 /** cert issue, cert list and cert revoke. */
 import { generateKeyPairSync } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type Certificate,
@@ -108,6 +108,8 @@ export const revoke: Run = async (context, { args, flags }) => {
 
 /** The file may hold the private key too, which must not leave the machine. */
 function certificateIn(file: string): string {
+  if (statSync(file).isDirectory())
+    throw badArgs(`${file} is a folder: name the certificate, such as ${join(file, FILES.cert)}`);
   const bytes = readFileSync(file);
   try {
     return String(parseCertificates(bytes)[0]);
