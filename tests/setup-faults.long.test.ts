@@ -69,7 +69,7 @@ describe('pods', () => {
   }, 240_000);
 
   test('a full store does not hold up an upgrade, which may be the one that raises its quota', async () => {
-    const job = quorate('resize', 'resize', ...set);
+    const job = quorate('resize', 'resize', ...set, '--former-replicas=2');
     expect((await job.ended).code).toBe(0);
   });
 
