@@ -77,7 +77,7 @@ describe('Snapshot', () => {
         .bucketNames()
         .map((name) => Buffer.from(name).toString())
         .join(' '),
-    ).toBe('alarm auth authRoles authUsers cluster key lease members members_removed meta');
+    ).toBe('alarm auth authRoles authUsers cluster key lease members members_removed meta quorate_ancestors');
     const rows = (bucket: string) =>
       [...image.bucket(bucket)!.entries()].map(({ key, value }) => [
         Buffer.from(key).toString('latin1'),

@@ -42,6 +42,8 @@ test('every method of the protocol has its route', () => {
     .map(({ path }) => path);
   expect(withoutRoute.filter((path) => !path.startsWith('/grpc.'))).toEqual([
     '/etcdserverpb.KV/RangeStream',
+    '/quoratepb.Quorate/CertificateIssue',
+    '/quoratepb.Quorate/AuthorityRotate',
     '/quoratepb.Quorate/Move',
     '/quoratepb.Recipes/Run',
   ]);
