@@ -202,9 +202,10 @@ describe('a learner', () => {
     expect(Buffer.from(range.kvs[0]!.value).toString()).toBe('v');
     const refused = [9, 'etcdserver: rpc not supported for learner'];
     expect(await refusal(cluster.until(call(handlers, KV.Range, { key })))).toEqual(refused);
+    const statusPaths = [Maintenance.Status.path, services.Quorate.Members.path];
     let count = 0;
     for (const [path, handler] of handlers) {
-      if (handler.kind !== 'unary' || path === Maintenance.Status.path) continue;
+      if (handler.kind !== 'unary' || statusPaths.includes(path)) continue;
       const answer = await cluster.until(callBytes(handlers, path, new Uint8Array(0)));
       expect([path, answer.status, answer.message]).toEqual([path, ...refused]);
       count++;

@@ -161,16 +161,20 @@ const REQUESTS: Record<string, object> = {
   MemberList: { linearizable: true },
   MemberPromote: { ID: 5n },
   QuotaSet: { maxKeys: 1 },
+  SettingSet: { name: 'warning-unary-request-duration', value: '1s' },
   Downgrade: { version: '3.6.0' },
 };
 const UNAVAILABLE = 14;
-/** Answered from local state. MoveLeader is refused because this member is not the leader. */
+/** These need only local state. MoveLeader is refused away from the leader, and Logout without a login. */
 const ANSWERED = [
   'Status',
   'Hash',
   'HashKV',
   'Defragment',
   'LeaseLeases',
+  'Logout',
+  'Maintain',
+  'Members',
   'MemberPromote',
   'MoveLeader',
   'Top',
