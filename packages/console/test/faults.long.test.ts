@@ -175,6 +175,24 @@ describe.skipIf(CHROMIUM === null)('the console says only what it knows', () => 
     await admin.maintenance.disarm();
   });
 
+  // This comes before any compaction, after which a member expects more of them and does not warn.
+  test('Cluster warns that history will fill the store, and Settings says which source wins', async () => {
+    const tab = await open('cluster/settings');
+    await tab.sees('Default', tab.row('quota-backend-bytes'));
+    await tab.click('Edit', tab.row('quota-backend-bytes'));
+    await tab.confirm('Save', { value: '8MiB' });
+    await tab.sees('The cluster', tab.row('8MiB'));
+    for (let round = 0; round < 50; round++) await admin.kv.put('/history', 'x'.repeat(100_000));
+    await expect.poll(() => admin.maintenance.warnings(), WAIT).not.toEqual([]);
+    await tab.go('cluster');
+    await tab.sees('History will fill the store');
+    await tab.sees('settings set auto-compaction-retention');
+    await tab.go('cluster/settings');
+    await tab.click('Edit', tab.row('quota-backend-bytes'));
+    await tab.confirm('Save', { value: '' });
+    await tab.sees('Default', tab.row('quota-backend-bytes'));
+  });
+
   test('History shows no other version for a compacted one, and opens a deleted key on Restore', async () => {
     const { header } = await admin.kv.put('/past', 'first');
     await admin.kv.compact((await admin.kv.put('/past', 'second')).header.revision);
@@ -220,23 +238,6 @@ describe.skipIf(CHROMIUM === null)('the console says only what it knows', () => 
     expect(await cell.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0);
     await tab.click('Open the folder /look/');
     await tab.sees('3 keys');
-  });
-
-  test('Cluster warns that history will fill the store, and Settings says which source wins', async () => {
-    const tab = await open('cluster/settings');
-    await tab.sees('Default', tab.row('quota-backend-bytes'));
-    await tab.click('Edit', tab.row('quota-backend-bytes'));
-    await tab.confirm('Save', { value: '8MiB' });
-    await tab.sees('The cluster', tab.row('8MiB'));
-    for (let round = 0; round < 50; round++) await admin.kv.put('/history', 'x'.repeat(100_000));
-    await expect.poll(() => admin.maintenance.warnings(), WAIT).not.toEqual([]);
-    await tab.go('cluster');
-    await tab.sees('History will fill the store');
-    await tab.sees('settings set auto-compaction-retention');
-    await tab.go('cluster/settings');
-    await tab.click('Edit', tab.row('quota-backend-bytes'));
-    await tab.confirm('Save', { value: '' });
-    await tab.sees('Default', tab.row('quota-backend-bytes'));
   });
 
   test('Coordination lists permits, shards, schedules and rate limiters, and takes none for a lock', async () => {
