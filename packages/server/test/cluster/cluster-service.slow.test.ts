@@ -202,7 +202,7 @@ describe('a learner', () => {
     expect(Buffer.from(range.kvs[0]!.value).toString()).toBe('v');
     const refused = [9, 'etcdserver: rpc not supported for learner'];
     expect(await refusal(cluster.until(call(handlers, KV.Range, { key })))).toEqual(refused);
-    const statusPaths = [Maintenance.Status.path, services.Quorate.Members.path];
+    const statusPaths = [Maintenance.Status.path, '/quoratepb.Quorate/Members'];
     let count = 0;
     for (const [path, handler] of handlers) {
       if (handler.kind !== 'unary' || statusPaths.includes(path)) continue;

@@ -178,6 +178,7 @@ const ANSWERED = [
   'MemberPromote',
   'MoveLeader',
   'Top',
+  'Warnings',
 ];
 
 describe('without a leader', () => {
