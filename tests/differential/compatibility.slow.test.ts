@@ -22,9 +22,9 @@ if (!installed) console.warn('SKIPPED: there is no etcd here, so nothing was com
 
 /** Sections that need more than a few requests, and the tests that cover them. */
 const SHOWN_ELSEWHERE: Readonly<Record<string, string>> = {
-  'The time of a lease after a restart': '../interop/lease-restart.long.test.ts',
+  'The time of a lease after a restart': '../interop/lease-restart.release.test.ts',
   'Renewing a lease where the leader has just changed': '../../packages/server/test/services/lease.test.ts',
-  'Elections before the timeout': '../interop/early-election.long.test.ts',
+  'Elections before the timeout': '../interop/early-election.release.test.ts',
   'Writes that a leader takes with it': '../../packages/server/test/cluster/lost-writes.slow.test.ts',
   'The keys of a lock or election': '../../packages/server/test/services/lock.test.ts',
   'Streams and permissions': '../../packages/server/test/auth/races.slow.test.ts',

@@ -2,7 +2,7 @@
  * The same HTTP requests to us and to the real etcd: hand-picked ones, then random ones.
  *
  * Status, the headers that matter and the body must be equal, but where `http-differences.ts` says why not.
- * Each known difference must explain at least one hand-picked answer. Authentication: `auth.long.test.ts`.
+ * Each known difference must explain at least one hand-picked answer. Authentication: `auth.release.test.ts`.
  */
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import * as fc from 'fast-check';

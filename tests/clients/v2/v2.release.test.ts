@@ -1,4 +1,4 @@
-/** Client libraries of the v2 API. Debian's etcdctl is in `tests/v2/ctl.long.test.ts`. */
+/** Client libraries of the v2 API. Debian's etcdctl is in `tests/v2/ctl.release.test.ts`. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { startQuorate } from '@quorate/testing';

@@ -27,7 +27,7 @@ async function expectIntact(folder: string, spoken: Spoken): Promise<void> {
 const OUT_OF_REACH = ['raftBeforeLeaderSend', 'raftBeforeFollowerSend', 'walBeforeRepair'];
 /**
  * Failpoints of snapshot installation, which a single member never does. `cluster/snapshots.slow.test.ts`
- * covers power loss there, and the store's `test/crash/kill.long.test.ts` covers SIGKILL.
+ * covers power loss there, and the store's `test/crash/kill.release.test.ts` covers SIGKILL.
  */
 const IN_SNAPSHOTS = /^install|^mvcc(Before|After)Install|^mvccAfterReceive$/;
 /** Visited once, before there is anything to acknowledge. */

@@ -2,9 +2,9 @@
  * etcdctl against our server and against the real one, and our program against both: the same command lines,
  * in one history.
  *
- * `packages/ctl/test/differential.long.test.ts` compares the two programs on etcd. Here the server changes:
- * what a user sees through etcdctl must not tell which one is behind it, and what our program shows must not
- * either. Servers are started once; our program runs in this process.
+ * `packages/ctl/test/differential.release.test.ts` compares the two programs on etcd. Here the server
+ * changes: what a user sees through etcdctl must not tell which one is behind it, and what our program shows
+ * must not either. Servers are started once; our program runs in this process.
  */
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
