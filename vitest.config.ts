@@ -58,7 +58,7 @@ const PROJECTS = [
   { name: 'slow', ...NATIVE, ...WITH_ETCD, include: filesOfKind('slow') },
   { name: 'threads', ...NATIVE, ...WITH_ETCD, include: WITH_THREADS, env: { QUORATE_TEST_THREADS: '2' } },
   { name: 'sim', ...NATIVE, testTimeout: 3_600_000, include: filesOfKind('sim') },
-  { name: 'long', ...NATIVE, ...WITH_ETCD, ...LONG, include: filesOfKind('long') },
+  { name: 'long', ...NATIVE, ...WITH_ETCD, ...LONG, maxConcurrency: 2, include: filesOfKind('long') },
   // One of these imports a library that is published as TypeScript source, which only Vite loads.
   { name: 'release', ...WITH_ETCD, ...LONG, include: filesOfKind('release') },
 ];

@@ -61,7 +61,8 @@ for (const name of ['etcd', 'etcdctl', 'etcdutl'] as const) {
   if (path !== null) etcd[name] = path;
 }
 
-describe.skipIf(!canIsolate)('the commands work', () => {
+// Each guide has a network and a folder of its own, and waits for most of its time.
+describe.skipIf(!canIsolate)('the commands work', { concurrent: true }, () => {
   test.for(PAGES.filter((page) => commandsOf(page) !== ''))('%s', async (page, { skip }) => {
     const [name, commands] = [basename(page), commandsOf(page)];
     skip(etcd.etcd === undefined && /^etcd/m.test(commands), 'there is no etcd here');
