@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import { Program } from '../clients/support/program.ts';
 
 const BIN = new URL('../../node_modules/.bin', import.meta.url).pathname;
@@ -34,7 +34,9 @@ export function codeBlocks(path: string | URL): { language: string; code: string
  */
 export async function runIsolated(script: string, programs: Record<string, string> = {}): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-guide-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+  // Guides run side by side, so a hook could not tell which test it belongs to.
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
   mkdirSync(join(folder, '.bin'));
   for (const [name, path] of Object.entries(programs))
     writeFileSync(join(folder, '.bin', name), `#!/bin/sh\nexec '${path}' "$@"\n`, { mode: 0o755 });
