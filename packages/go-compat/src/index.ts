@@ -1,0 +1,2 @@
+export * from './flags.ts';
+export * from './tls.ts';
