@@ -330,7 +330,8 @@ test.each([
       .split('\n')
       .filter((path) => /\/node_modules\/@?quorate\//.test(path));
     expect(reachable.length).toBeGreaterThan(entries.length);
-    const thirdParty = /(?:from |import\(|^import )['"](?!\.|node:|@quorate\/)[\w@/.-]+['"][;)]/m;
+    // The raft node's metrics take a registry of prom-client, which is the user's own.
+    const thirdParty = /(?:from |import\(|^import )['"](?!\.|node:|@quorate\/|prom-client)[\w@/.-]+['"][;)]/m;
     expect(reachable.filter((path) => thirdParty.test(readFileSync(path, 'utf8')))).toEqual([]);
   },
 );

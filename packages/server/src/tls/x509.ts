@@ -6,12 +6,9 @@ import 'reflect-metadata';
 import { generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
-import type { Env } from '../env.ts';
+import type { IssuingEnv, KeyPair } from './key-pair.ts';
 
-export interface KeyPair {
-  readonly certificate: X509Certificate;
-  readonly key: KeyObject;
-}
+export type { IssuingEnv, KeyPair };
 
 export interface Subject {
   /** Without it, the certificate stands for no user. */
@@ -21,8 +18,6 @@ export interface Subject {
   readonly hosts?: readonly string[];
   readonly validityMs: number;
 }
-
-export type IssuingEnv = Pick<Env, 'wallMs' | 'randomBytes'>;
 
 /** What a certificate says, apart from its issuer and its dates. */
 interface Contents {
