@@ -19,8 +19,9 @@ import { join } from 'node:path';
 import { parseCertificates } from '@quorate/go-compat/tls';
 import { DAY_MS, keyToPem } from './certificates.ts';
 import { keyIdOf } from './der.ts';
+import type { IssuingEnv, KeyPair } from './key-pair.ts';
 import { replaceFile, syncFolder } from './private-files.ts';
-import type { IssuingEnv, KeyPair, Subject } from './x509.ts';
+import type { Subject } from './x509.ts';
 
 export { replaceFile, syncFolder };
 
