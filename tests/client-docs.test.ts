@@ -18,7 +18,10 @@ test.each([
     /^blue .*put config\/size large\n.*visits: 1.*Ann\nthe value of "bob" is invalid.*\nenterprise\n\[\]\nnull\nhost-1\n$/s,
   ],
   ['jobs.md', /name: 'tenant-7', jobs: 2.*\{ pages: 12 \}/s],
-  ['replicas.md', /^99 left$.*name: 'api', keys: 1/ms],
+  ['dividing-work.md', /^99 left$.*name: 'api', keys: 1/ms],
+  ['sessions.md', /w-0000000000/],
+  ['barriers.md', /^$/],
+  ['counters.md', /^1\n$/],
 ])('the examples of %s compile and run', async (page, printed) => {
   const server = await startQuorate();
   onTestFinished(() => server.stop());

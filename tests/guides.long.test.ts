@@ -19,8 +19,10 @@ const commandsOf = (page: string): string =>
 
 /** What a page assumes to be there. */
 const SETUP: Record<string, string> = {
-  'replicas.md': START_MEMBER,
-  'coordination.md': `${START_MEMBER}\nQ=http://127.0.0.1:2379`,
+  'dividing-work.md': START_MEMBER,
+  'sessions.md': START_MEMBER,
+  'barriers.md': START_MEMBER,
+  'counters.md': START_MEMBER,
   'jobs.md': `${START_MEMBER}\nQ=http://127.0.0.1:2379`,
   'configuration.md': `${START_MEMBER}\nuntil quoratectl settings unset audit-log; do sleep 0.2; done`,
   'doctor.md': START_MEMBER,
@@ -122,7 +124,9 @@ test.skipIf(etcd.etcd === undefined)('the measurement of failovers prints its ta
 
 test('no guide has commands in a kind of block that is not run', () => {
   // The commands for Kubernetes need nodes that run pods. The chart's own tests stop at the API server.
+  // The installs have tests of their own.
   expect(PAGES.filter((page) => /^```(console|bash|shell)/m.test(read(page)))).toEqual([
+    'docs/install.md',
     'docs/operations/kubernetes.md',
   ]);
 });

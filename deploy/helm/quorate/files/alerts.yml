@@ -101,7 +101,7 @@ groups:
         annotations:
           summary: "A disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left."
           description: Enlarge it, or delete files outside the data folder and --wal-dir.
-          runbook_url: docs/operations/tuning.md#a-disk-that-fills-up
+          runbook_url: docs/operations/full-store.md#a-disk-that-fills-up
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*(etcd|quorate).*"}[5m]))) > 0.25
