@@ -87,7 +87,7 @@ export class Connection {
     const [host, port] = endpoint.split(':') as [string, string];
     let connection: Connection | undefined;
     const read = (bytesRead: number, buffer: Uint8Array): boolean => {
-      connection?.receive(Buffer.from(buffer.buffer, buffer.byteOffset, bytesRead));
+      if (connection) connection.#receive(Buffer.from(buffer.buffer, buffer.byteOffset, bytesRead));
       return true;
     };
     const options = {
@@ -174,7 +174,7 @@ export class Connection {
   }
 
   /** Handles data from the socket. `bytes` may be overwritten afterwards. */
-  private receive(bytes: Buffer): void {
+  #receive(bytes: Buffer): void {
     this.#reader.push(bytes);
     this.flush();
   }

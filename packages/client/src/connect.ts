@@ -39,9 +39,9 @@ export class Client extends Namespace implements AsyncDisposable {
   /** @internal */
   readonly rpc: RpcClient;
   /** Keyed by `requireLeader`, which applies to a whole stream. */
-  private readonly hubs = new Map<boolean, WatchHub>();
+  readonly #hubs = new Map<boolean, WatchHub>();
   /** Those that have watches, including the ones that have split off. */
-  private readonly busyHubs = new Set<WatchHub>();
+  readonly #busyHubs = new Set<WatchHub>();
 
   /** @internal */
   constructor(options: ConnectOptions, transport: Transport) {
@@ -80,10 +80,10 @@ export class Client extends Namespace implements AsyncDisposable {
   watch(selector: KeySelector, options: WatchOptions = {}): Watch {
     checkOptions(options, WATCH_RULES);
     const requireLeader = options.requireLeader ?? this.rpc.settings.requireLeader;
-    let hub = this.hubs.get(requireLeader);
+    let hub = this.#hubs.get(requireLeader);
     if (!hub) {
-      hub = new WatchHub(this.rpc, requireLeader, this.busyHubs);
-      this.hubs.set(requireLeader, hub);
+      hub = new WatchHub(this.rpc, requireLeader, this.#busyHubs);
+      this.#hubs.set(requireLeader, hub);
     }
     return hub.watch(selector, options);
   }
@@ -124,7 +124,7 @@ export class Client extends Namespace implements AsyncDisposable {
    * while any watch is catching up, or has started or resumed at a revision that does not exist yet.
    */
   requestWatchProgress(): void {
-    for (const hub of this.busyHubs) hub.requestProgress();
+    for (const hub of this.#busyHubs) hub.requestProgress();
   }
 
   /**

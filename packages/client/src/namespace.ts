@@ -192,27 +192,27 @@ class Nested extends Namespace {
   readonly kv: Kv;
   readonly lease: Leases;
   readonly rpc: RpcClient;
-  private readonly parent: Namespace;
+  readonly #parent: Namespace;
   /** What this namespace adds to its parent's prefix. */
-  private readonly own: KeyPrefix;
+  readonly #own: KeyPrefix;
 
   constructor(parent: Namespace, prefix: Bytes) {
     super(concatBytes(parent.keyPrefix, toBytes(prefix)));
-    this.parent = parent;
-    this.own = new KeyPrefix(this.keyPrefix.subarray(parent.keyPrefix.length));
+    this.#parent = parent;
+    this.#own = new KeyPrefix(this.keyPrefix.subarray(parent.keyPrefix.length));
     this.rpc = parent.rpc;
     this.kv = new Kv(new KeyPrefix(this.keyPrefix).caller(this.rpc));
     // All namespaces renew their leases on the client's one stream.
     this.lease = Object.create(parent.lease);
     this.lease.timeToLive = async (id, options) => {
       const info = await parent.lease.timeToLive(id, options);
-      const keys = info.keys.filter((key) => this.own.contains(key)).map((key) => this.own.strip(key));
+      const keys = info.keys.filter((key) => this.#own.contains(key)).map((key) => this.#own.strip(key));
       return printable({ ...info, keys });
     };
   }
 
   watch(selector: KeySelector, options?: WatchOptions): Watch {
-    return this.own.watch(selector, this.parent.watch(this.own.range(toRange(selector)), options));
+    return this.#own.watch(selector, this.#parent.watch(this.#own.range(toRange(selector)), options));
   }
 
   waitForChange(
@@ -222,6 +222,12 @@ class Nested extends Namespace {
     signal?: AbortSignal,
     recheckMs?: number,
   ): Promise<void> {
-    return this.parent.waitForChange(this.own.range(toRange(selector)), revision, waitMs, signal, recheckMs);
+    return this.#parent.waitForChange(
+      this.#own.range(toRange(selector)),
+      revision,
+      waitMs,
+      signal,
+      recheckMs,
+    );
   }
 }

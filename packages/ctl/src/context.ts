@@ -10,13 +10,13 @@ import { checkFormat, type Report, render } from './output/report.ts';
 export class Context {
   readonly io: Io;
   readonly globals: FlagValues;
-  private readonly clients: Client[] = [];
-  private endpointList: string[] | undefined;
+  readonly #clients: Client[] = [];
+  #endpointList: string[] | undefined;
   /** Told of each endpoint that a `quickClient` fails to connect to, while its calls go on trying. */
   onDialFailure = (_endpoint: string): void => {};
   /** Shared by all clients of the command, so that it prompts only once. */
-  private credentials: Promise<Credentials | undefined> | undefined;
-  private hasWarnedOfExpiry = false;
+  #credentials: Promise<Credentials | undefined> | undefined;
+  #hasWarnedOfExpiry = false;
 
   constructor(io: Io, globals: FlagValues) {
     this.io = io;
@@ -34,7 +34,7 @@ export class Context {
 
   /** `--endpoints`, or what DNS says with `--discovery-srv`. */
   async endpoints(): Promise<string[]> {
-    if (this.endpointList) return this.endpointList;
+    if (this.#endpointList) return this.#endpointList;
     const domain = this.globals.string('discovery-srv');
     const folder = this.io.env.QUORATE_DIR;
     // Whatever listens at the default address is not the member that was meant.
@@ -43,17 +43,17 @@ export class Context {
         ExitCode.ERROR,
         `QUORATE_DIR names ${folder}, which holds no member: check the path and the mount, or give --endpoints`,
       );
-    if (domain === '') this.endpointList = this.globals.list('endpoints').map((endpoint) => endpoint.trim());
+    if (domain === '') this.#endpointList = this.globals.list('endpoints').map((endpoint) => endpoint.trim());
     else {
       const { discover } = await import('./connection/discovery.ts');
-      this.endpointList = await discover(domain, {
+      this.#endpointList = await discover(domain, {
         serviceName: this.globals.string('discovery-srv-name'),
         acceptInsecure: this.globals.bool('insecure-discovery'),
       });
     }
-    if (this.endpointList.length === 0)
+    if (this.#endpointList.length === 0)
       throw new CommandError(ExitCode.BAD_CONNECTION, 'no endpoints provided');
-    return this.endpointList;
+    return this.#endpointList;
   }
 
   /**
@@ -72,14 +72,14 @@ export class Context {
     checkFormat(this.globals.string('write-out'));
     const endpoints = await this.endpoints();
     const options = await this.connectOptions(endpoints);
-    return this.connect(options, { login: true, quick: !this.needsGrpcJs(options, endpoints) });
+    return this.connect(options, { login: true, quick: !this.#needsGrpcJs(options, endpoints) });
   }
 
   /**
    * Only grpc-js goes through proxies, takes TLS settings from its own variables, and limits what it
    * receives.
    */
-  private needsGrpcJs({ tls }: ConnectOptions, endpoints: readonly string[]): boolean {
+  #needsGrpcJs({ tls }: ConnectOptions, endpoints: readonly string[]): boolean {
     const { env } = this.io;
     const isSecure = tls !== undefined || endpoints.some((endpoint) => /^(https|unixs):/i.test(endpoint));
     return (
@@ -94,7 +94,7 @@ export class Context {
     options: ConnectOptions,
     { login, quick = false }: { login: boolean; quick?: boolean },
   ): Promise<Client> {
-    const limits = this.limits();
+    const limits = this.#limits();
     const connect = quick
       ? connectWith.bind(
           null,
@@ -103,7 +103,7 @@ export class Context {
       : (await import('@quorate/client')).connect;
     try {
       const client = connect({ ...limits, ...options });
-      this.clients.push(client);
+      this.#clients.push(client);
       if (login) await client.auth.login();
       return client;
     } catch (error) {
@@ -118,7 +118,7 @@ export class Context {
   }
 
   close(): void {
-    for (const client of this.clients) client.close();
+    for (const client of this.#clients) client.close();
   }
 
   /** What the global flags say about TLS and credentials. */
@@ -133,8 +133,8 @@ export class Context {
       cacert: globals.string('cacert'),
     });
     // A server that refuses it only closes the connection, which says nothing of the cause.
-    if (isExpired && !this.hasWarnedOfExpiry) {
-      this.hasWarnedOfExpiry = true;
+    if (isExpired && !this.#hasWarnedOfExpiry) {
+      this.#hasWarnedOfExpiry = true;
       this.io.stderr(`Warning: the certificate in ${globals.string('cert')} has expired\n`);
     }
     const insecureSkipVerify = globals.bool('insecure-skip-tls-verify');
@@ -148,8 +148,8 @@ export class Context {
       serverName !== '' ||
       insecureSkipVerify ||
       !globals.bool('insecure-transport');
-    this.credentials ??= this.readCredentials();
-    const auth = await this.credentials;
+    this.#credentials ??= this.#readCredentials();
+    const auth = await this.#credentials;
     return withCertFile(this.io, {
       endpoints,
       ...(secure && {
@@ -165,7 +165,7 @@ export class Context {
     });
   }
 
-  private limits(): Partial<ConnectOptions> {
+  #limits(): Partial<ConnectOptions> {
     const { globals } = this;
     const maxSendBytes = Number(globals.int('max-request-bytes'));
     const maxReceiveBytes = Number(globals.int('max-recv-bytes'));
@@ -179,7 +179,7 @@ export class Context {
     };
   }
 
-  private async readCredentials(): Promise<Credentials | undefined> {
+  async #readCredentials(): Promise<Credentials | undefined> {
     const token = this.globals.string('auth-jwt-token');
     if (token !== '') return { token };
     return readCredentials(

@@ -21,18 +21,18 @@ class Running {
   readonly closed: Promise<number | null>;
   stdout = '';
   stderr = '';
-  private readonly waiters = new Set<() => void>();
+  readonly #waiters = new Set<() => void>();
 
   constructor(command: readonly string[], env: Record<string, string>) {
     const [program = '', ...args] = command;
     this.child = spawnBound(program, args, { env: { PATH: process.env.PATH ?? '', ...env } });
     this.child.stdout?.on('data', (chunk: Buffer) => {
       this.stdout += chunk.toString('latin1');
-      for (const wake of this.waiters) wake();
+      for (const wake of this.#waiters) wake();
     });
     this.child.stderr?.on('data', (chunk: Buffer) => {
       this.stderr += chunk.toString();
-      for (const wake of this.waiters) wake();
+      for (const wake of this.#waiters) wake();
     });
     this.closed = new Promise((resolve) => this.child.once('close', (code) => resolve(code)));
   }
@@ -40,7 +40,7 @@ class Running {
   async until(condition: () => boolean): Promise<void> {
     while (!condition())
       await new Promise<void>((resolve) => {
-        this.waiters.add(resolve);
+        this.#waiters.add(resolve);
       });
   }
 }

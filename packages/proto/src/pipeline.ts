@@ -49,9 +49,9 @@ const NO_BUFFER = new Uint8Array(0);
 /** Collects the records of one message. It copies their payloads at once. */
 export class RecordWriter {
   length = 0;
-  private buffer: Uint8Array = NO_BUFFER;
+  #buffer: Uint8Array = NO_BUFFER;
   /** The length of the last message, which the next is likely to have too. */
-  private lastLength = 0;
+  #lastLength = 0;
 
   /** `payload` is given in parts, and `bytes` is their total. */
   add(
@@ -62,8 +62,8 @@ export class RecordWriter {
     bytes: number,
     method = 0,
   ): void {
-    this.reserve(this.length + HEADER_BYTES + bytes);
-    const { buffer } = this;
+    this.#reserve(this.length + HEADER_BYTES + bytes);
+    const buffer = this.#buffer;
     let at = this.length;
     buffer[at] = kind;
     buffer[at + 1] = method;
@@ -80,18 +80,18 @@ export class RecordWriter {
 
   /** The message so far. The next record begins another. */
   take(): Uint8Array {
-    const message = this.buffer.subarray(0, this.length);
-    this.buffer = NO_BUFFER;
-    this.lastLength = this.length;
+    const message = this.#buffer.subarray(0, this.length);
+    this.#buffer = NO_BUFFER;
+    this.#lastLength = this.length;
     this.length = 0;
     return message;
   }
 
-  private reserve(length: number): void {
-    if (length <= this.buffer.length) return;
-    const larger = Buffer.allocUnsafe(Math.max(length, 2 * this.length, this.lastLength, MIN_BUFFER_BYTES));
-    if (this.length > 0) larger.set(this.buffer.subarray(0, this.length));
-    this.buffer = larger;
+  #reserve(length: number): void {
+    if (length <= this.#buffer.length) return;
+    const larger = Buffer.allocUnsafe(Math.max(length, 2 * this.length, this.#lastLength, MIN_BUFFER_BYTES));
+    if (this.length > 0) larger.set(this.#buffer.subarray(0, this.length));
+    this.#buffer = larger;
   }
 }
 

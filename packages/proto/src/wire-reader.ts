@@ -23,18 +23,18 @@ const END_GROUP = 4;
 const FIXED32 = 5;
 
 export class WireReader {
-  private readonly buffer: Uint8Array;
+  readonly #buffer: Uint8Array;
   /** That of `buffer`, kept because the getter is a call into the runtime. */
-  private memory: ArrayBufferLike | null = null;
+  #memory: ArrayBufferLike | null = null;
   position = 0;
   /** End of the message being read: nothing is read at or after it. */
   limit: number;
   /** Halves of the last varint read. */
-  private low = 0;
-  private high = 0;
+  #low = 0;
+  #high = 0;
 
   constructor(buffer: Uint8Array) {
-    this.buffer = buffer;
+    this.#buffer = buffer;
     this.limit = buffer.length;
   }
 
@@ -48,15 +48,15 @@ export class WireReader {
    * @param message name for the error texts
    */
   tag(message: string): number {
-    const first = this.buffer[this.position]!;
+    const first = this.#buffer[this.position]!;
     if (first >= 8 && first < 0x80) {
       this.position++;
       if ((first & 7) === END_GROUP) throw endOfGroup(message);
       return first;
     }
-    this.varint();
-    const fieldNumber = (this.low >>> 3) | (this.high << 29);
-    const wireType = this.low & 7;
+    this.#varint();
+    const fieldNumber = (this.#low >>> 3) | (this.#high << 29);
+    const wireType = this.#low & 7;
     if (wireType === END_GROUP) throw endOfGroup(message);
     if (fieldNumber <= 0) {
       throw new WireError(`proto: ${message}: illegal tag ${fieldNumber} (wire type ${wireType})`);
@@ -65,14 +65,14 @@ export class WireReader {
   }
 
   bool(): boolean {
-    this.varint();
-    return (this.low | this.high) !== 0;
+    this.#varint();
+    return (this.#low | this.#high) !== 0;
   }
 
   /** An enum value, truncated to a signed 32-bit integer. */
   enumeration(): number {
-    this.varint();
-    return this.low | 0;
+    this.#varint();
+    return this.#low | 0;
   }
 
   /**
@@ -80,13 +80,13 @@ export class WireReader {
    * Use `int64Exact` for values that must round-trip, such as ids.
    */
   int64(): number {
-    this.varint();
-    return saturate(this.low, this.high);
+    this.#varint();
+    return saturate(this.#low, this.#high);
   }
 
   int64Exact(): bigint {
-    this.varint();
-    return this.high === 0 ? BigInt(this.low) : (BigInt(this.high | 0) << 32n) | BigInt(this.low);
+    this.#varint();
+    return this.#high === 0 ? BigInt(this.#low) : (BigInt(this.#high | 0) << 32n) | BigInt(this.#low);
   }
 
   uint64Exact(): bigint {
@@ -99,8 +99,8 @@ export class WireReader {
     if (length === 0) return EMPTY;
     const start = this.position;
     this.position = start + length;
-    this.memory ??= this.buffer.buffer;
-    return new Uint8Array(this.memory, this.buffer.byteOffset + start, length);
+    this.#memory ??= this.#buffer.buffer;
+    return new Uint8Array(this.#memory, this.#buffer.byteOffset + start, length);
   }
 
   /** Enters a nested message and returns the limit to pass to `leave`. */
@@ -134,13 +134,13 @@ export class WireReader {
     for (;;) {
       switch (type) {
         case VARINT:
-          this.varint();
+          this.#varint();
           break;
         case FIXED64:
-          this.advance(8);
+          this.#advance(8);
           break;
         case LENGTH_DELIMITED:
-          this.advance(this.length());
+          this.#advance(this.length());
           break;
         case START_GROUP:
           depth++;
@@ -149,32 +149,32 @@ export class WireReader {
           depth--;
           break;
         case FIXED32:
-          this.advance(4);
+          this.#advance(4);
           break;
         default:
           throw new WireError(`proto: illegal wireType ${type}`);
       }
       if (depth === 0) return;
-      this.varint();
-      type = this.low & 7;
+      this.#varint();
+      type = this.#low & 7;
     }
   }
 
-  private advance(count: number): void {
+  #advance(count: number): void {
     if (count > this.limit - this.position) throw unexpectedEnd();
     this.position += count;
   }
 
   /** Reads a length prefix and checks that so many bytes are left. */
   length(): number {
-    const first = this.position < this.limit ? this.buffer[this.position]! : 0x80;
+    const first = this.position < this.limit ? this.#buffer[this.position]! : 0x80;
     let length: number;
     if (first < 0x80) {
       this.position++;
       length = first;
     } else {
-      this.varint();
-      length = saturate(this.low, this.high);
+      this.#varint();
+      length = saturate(this.#low, this.#high);
       if (length < 0) throw new WireError('proto: negative length found during unmarshaling');
     }
     if (length > this.limit - this.position) throw unexpectedEnd();
@@ -182,8 +182,9 @@ export class WireReader {
   }
 
   /** Reads a varint of at most ten bytes into `low` and `high`. */
-  private varint(): void {
-    const { buffer, limit } = this;
+  #varint(): void {
+    const buffer = this.#buffer;
+    const { limit } = this;
     let position = this.position;
     let low = 0;
     let high = 0;
@@ -198,8 +199,8 @@ export class WireReader {
       } else high |= bits << (shift - 32);
       if (byte < 0x80) {
         this.position = position;
-        this.low = low >>> 0;
-        this.high = high >>> 0;
+        this.#low = low >>> 0;
+        this.#high = high >>> 0;
         return;
       }
     }

@@ -70,11 +70,11 @@ export function tooDeep(): never {
 /** protobufjs's reader with `bigint` integers and bounded sub-messages. @internal */
 export class CodecReader extends protobuf.Reader {
   bigInt64(): bigint {
-    return BigInt.asIntN(64, this.varint64());
+    return BigInt.asIntN(64, this.#varint64());
   }
 
   bigUint64(): bigint {
-    return this.varint64();
+    return this.#varint64();
   }
 
   /** A string that must be valid UTF-8, as proto3 demands. */
@@ -119,25 +119,25 @@ export class CodecReader extends protobuf.Reader {
   }
 
   /** Up to seven bytes fit in a double, so small values avoid bigint arithmetic. */
-  private varint64(): bigint {
+  #varint64(): bigint {
     let value = 0;
     let scale = 1;
     for (let i = 0; i < 7; i++) {
-      const byte = this.byte();
+      const byte = this.#byte();
       value += (byte & 127) * scale;
       if (byte < 128) return BigInt(value);
       scale *= 128;
     }
     let high = 0;
     for (let i = 0; i < 3; i++) {
-      const byte = this.byte();
+      const byte = this.#byte();
       high |= (byte & 127) << (7 * i);
       if (byte < 128) return BigInt.asUintN(64, (BigInt(high) << 49n) | BigInt(value));
     }
     throw new DecodeError('MALFORMED', 'varint longer than ten bytes');
   }
 
-  private byte(): number {
+  #byte(): number {
     if (this.pos >= this.len) throw new DecodeError('MALFORMED', 'varint cut off');
     return this.buf[this.pos++] as number;
   }
@@ -158,11 +158,11 @@ export class CodecWriter extends BaseWriter {
   }
 
   bigInt64(value: bigint | number): this {
-    return this.varint64(value);
+    return this.#varint64(value);
   }
 
   bigUint64(value: bigint | number): this {
-    return this.varint64(value);
+    return this.#varint64(value);
   }
 
   message<T>(
@@ -182,7 +182,7 @@ export class CodecWriter extends BaseWriter {
   }
 
   /** Two's complement in 64 bits, seven at a time. */
-  private varint64(value: bigint | number): this {
+  #varint64(value: bigint | number): this {
     if (typeof value === 'number' && value >= 0 && value <= 0xffffffff) {
       this.uint32(value);
       return this;

@@ -55,10 +55,10 @@ function toAccess(type: number): Access {
 
 /** Users, roles and permissions. While authentication is enabled, most calls need the `root` role. */
 export class Auth {
-  private readonly rpc: RpcClient;
+  readonly #rpc: RpcClient;
 
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /**
@@ -66,17 +66,17 @@ export class Auth {
    * @throws ClientError ROOT_USER_NOT_EXIST, ROOT_ROLE_NOT_EXIST
    */
   enable(options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.AuthEnable, {}, options);
+    return this.#write(AuthService.AuthEnable, {}, options);
   }
 
   /** Opens the cluster to everybody. Users and roles are kept. */
   disable(options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.AuthDisable, {}, options);
+    return this.#write(AuthService.AuthDisable, {}, options);
   }
 
   /** Whether authentication is enabled. */
   async status(options: CallOptions = {}): Promise<AuthStatus> {
-    const { header, enabled, authRevision } = await this.rpc.unary(
+    const { header, enabled, authRevision } = await this.#rpc.unary(
       AuthService.AuthStatus,
       {},
       'read',
@@ -91,7 +91,7 @@ export class Auth {
    * @throws ClientError AUTH_FAILED
    */
   async login(options: CallOptions = {}): Promise<void> {
-    return this.rpc.login(callOptions(options));
+    return this.#rpc.login(callOptions(options));
   }
 
   /**
@@ -99,7 +99,7 @@ export class Auth {
    * @throws ClientError AUTH_FAILED, AUTH_NOT_ENABLED
    */
   async authenticate(name: string, password: string, options: CallOptions = {}): Promise<string> {
-    return this.rpc.authenticate(name, password, callOptions(options));
+    return this.#rpc.authenticate(name, password, callOptions(options));
   }
 
   /**
@@ -108,25 +108,25 @@ export class Auth {
    */
   addUser(name: string, password: string | null, options: CallOptions = {}): Promise<Header> {
     const request = { name, password: password ?? '', options: { noPassword: password === null } };
-    return this.write(AuthService.UserAdd, request, options);
+    return this.#write(AuthService.UserAdd, request, options);
   }
 
   /** @throws ClientError USER_NOT_FOUND */
   async getUser(name: string, options: CallOptions = {}): Promise<User> {
-    const { roles } = await this.rpc.unary(AuthService.UserGet, { name }, 'read', callOptions(options));
+    const { roles } = await this.#rpc.unary(AuthService.UserGet, { name }, 'read', callOptions(options));
     return { name, roles };
   }
 
   /** The names of all users, sorted. */
   async listUsers(options: CallOptions = {}): Promise<readonly string[]> {
-    return (await this.rpc.unary(AuthService.UserList, {}, 'read', callOptions(options))).users;
+    return (await this.#rpc.unary(AuthService.UserList, {}, 'read', callOptions(options))).users;
   }
 
   /**
    * @throws ClientError USER_NOT_FOUND; INVALID_AUTH_MANAGEMENT for `root` while authentication is enabled
    */
   deleteUser(name: string, options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.UserDelete, { name }, options);
+    return this.#write(AuthService.UserDelete, { name }, options);
   }
 
   /**
@@ -134,27 +134,27 @@ export class Auth {
    * @throws ClientError USER_NOT_FOUND
    */
   changePassword(name: string, password: string, options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.UserChangePassword, { name, password }, options);
+    return this.#write(AuthService.UserChangePassword, { name, password }, options);
   }
 
   /** @throws ClientError USER_NOT_FOUND, ROLE_NOT_FOUND */
   grantRole(user: string, role: string, options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.UserGrantRole, { user, role }, options);
+    return this.#write(AuthService.UserGrantRole, { user, role }, options);
   }
 
   /** @throws ClientError USER_NOT_FOUND, ROLE_NOT_GRANTED */
   revokeRole(user: string, role: string, options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.UserRevokeRole, { name: user, role }, options);
+    return this.#write(AuthService.UserRevokeRole, { name: user, role }, options);
   }
 
   /** @throws ClientError ROLE_ALREADY_EXIST, ROLE_EMPTY */
   addRole(name: string, options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.RoleAdd, { name }, options);
+    return this.#write(AuthService.RoleAdd, { name }, options);
   }
 
   /** @throws ClientError ROLE_NOT_FOUND */
   async getRole(name: string, options: CallOptions = {}): Promise<Role> {
-    const { perm } = await this.rpc.unary(AuthService.RoleGet, { role: name }, 'read', callOptions(options));
+    const { perm } = await this.#rpc.unary(AuthService.RoleGet, { role: name }, 'read', callOptions(options));
     const permissions = perm.map(({ permType, key, rangeEnd }) => ({
       access: toAccess(permType),
       range: printable({ key, end: rangeEnd }),
@@ -164,7 +164,7 @@ export class Auth {
 
   /** The names of all roles, sorted. */
   async listRoles(options: CallOptions = {}): Promise<readonly string[]> {
-    return (await this.rpc.unary(AuthService.RoleList, {}, 'read', callOptions(options))).roles;
+    return (await this.#rpc.unary(AuthService.RoleList, {}, 'read', callOptions(options))).roles;
   }
 
   /**
@@ -172,7 +172,7 @@ export class Auth {
    * @throws ClientError ROLE_NOT_FOUND; INVALID_AUTH_MANAGEMENT for `root` while authentication is enabled
    */
   deleteRole(name: string, options: CallOptions = {}): Promise<Header> {
-    return this.write(AuthService.RoleDelete, { role: name }, options);
+    return this.#write(AuthService.RoleDelete, { role: name }, options);
   }
 
   /** @throws ClientError ROLE_NOT_FOUND; INVALID_AUTH_MANAGEMENT for an empty range */
@@ -185,7 +185,7 @@ export class Auth {
     const { key, end } = toRange(keys);
     checkOptions({ access }, { access: is.oneOf(...Object.keys(PERMISSION_TYPES)) });
     const perm = { permType: PERMISSION_TYPES[access], key, rangeEnd: end };
-    return this.write(AuthService.RoleGrantPermission, { name: role, perm }, options);
+    return this.#write(AuthService.RoleGrantPermission, { name: role, perm }, options);
   }
 
   /**
@@ -194,14 +194,14 @@ export class Auth {
    */
   revokePermission(role: string, keys: KeySelector, options: CallOptions = {}): Promise<Header> {
     const { key, end } = toRange(keys);
-    return this.write(AuthService.RoleRevokePermission, { role, key, rangeEnd: end }, options);
+    return this.#write(AuthService.RoleRevokePermission, { role, key, rangeEnd: end }, options);
   }
 
-  private async write<Q, R extends { header?: ResponseHeader | undefined }>(
+  async #write<Q, R extends { header?: ResponseHeader | undefined }>(
     method: UnaryMethod<Q, R>,
     request: Init<Q>,
     options: CallOptions,
   ): Promise<Header> {
-    return toHeader((await this.rpc.unary(method, request, 'write', callOptions(options))).header);
+    return toHeader((await this.#rpc.unary(method, request, 'write', callOptions(options))).header);
   }
 }

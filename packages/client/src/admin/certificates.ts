@@ -59,11 +59,11 @@ export type RevocationTarget =
  * All methods need root. Against etcd, they fail with an error for which `isUnsupported` is true.
  */
 export class Certificates {
-  private readonly rpc: RpcClient;
+  readonly #rpc: RpcClient;
 
   /** @internal */
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /**
@@ -77,12 +77,12 @@ export class Certificates {
     options: CallOptions = {},
   ): Promise<IssuedCertificate> {
     const request = { user, publicKey, validityMs: Math.round(validityMs) };
-    const response = await this.rpc.unary(QUORATE.CertificateIssue, request, 'write', callOptions(options));
+    const response = await this.#rpc.unary(QUORATE.CertificateIssue, request, 'write', callOptions(options));
     return { id: response.id, cert: response.certificate, ca: response.authority };
   }
 
   async list(options: CallOptions = {}): Promise<CertificateList> {
-    const response = await this.rpc.unary(QUORATE.CertificateList, {}, 'read', callOptions(options));
+    const response = await this.#rpc.unary(QUORATE.CertificateList, {}, 'read', callOptions(options));
     return {
       certificates: response.certificates.map(toCertificate),
       authority: response.authority === undefined ? null : toAuthority(response.authority),
@@ -94,7 +94,7 @@ export class Certificates {
    * @returns those among them that the cluster knows
    */
   async revoke(target: RevocationTarget, options: CallOptions = {}): Promise<readonly Certificate[]> {
-    const response = await this.rpc.unary(QUORATE.CertificateRevoke, target, 'write', callOptions(options));
+    const response = await this.#rpc.unary(QUORATE.CertificateRevoke, target, 'write', callOptions(options));
     return response.certificates.map(toCertificate);
   }
 
@@ -103,7 +103,7 @@ export class Certificates {
    * Certificates of the former authority work until `finishRotation`.
    */
   async rotateAuthority(options: CallOptions = {}): Promise<void> {
-    await this.rpc.unary(QUORATE.AuthorityRotate, {}, 'write', callOptions(options));
+    await this.#rpc.unary(QUORATE.AuthorityRotate, {}, 'write', callOptions(options));
   }
 
   /**
@@ -113,7 +113,7 @@ export class Certificates {
   async finishRotation(options: CallOptions & { readonly force?: boolean } = {}): Promise<void> {
     const { force, ...rest } = options;
     const request = { finish: true, force: force === true };
-    await this.rpc.unary(QUORATE.AuthorityRotate, request, 'write', callOptions(rest));
+    await this.#rpc.unary(QUORATE.AuthorityRotate, request, 'write', callOptions(rest));
   }
 }
 

@@ -17,10 +17,10 @@ export interface Member {
 
 /** The members of the cluster. */
 export class Cluster {
-  private readonly rpc: RpcClient;
+  readonly #rpc: RpcClient;
 
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /**
@@ -32,7 +32,7 @@ export class Cluster {
   ): Promise<{ header: Header; members: readonly Member[] }> {
     checkOptions(options, { serializable: is.boolean, ...CALL_RULES });
     const request = { linearizable: !(options.serializable ?? false) };
-    const response = await this.rpc.unary(
+    const response = await this.#rpc.unary(
       services['etcdserverpb.Cluster'].MemberList,
       request,
       'read',

@@ -62,27 +62,27 @@ const USER_RULES: Rules<UserBounds> = {
  * etcd, these methods fail with an error for which `isUnsupported` is true.
  */
 export class Quotas {
-  private readonly rpc: RpcClient;
+  readonly #rpc: RpcClient;
 
   /** @internal */
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /** Creates the quota of a prefix, or replaces all its bounds. Needs root. */
   async set(prefix: Bytes, bounds: QuotaBounds, options: CallOptions = {}): Promise<Quota> {
     const request = { prefix: copyBytes(prefix), ...checkOptions(bounds, QUOTA_RULES) };
-    return toQuota((await this.rpc.unary(QUORATE.QuotaSet, request, 'write', callOptions(options))).quota!);
+    return toQuota((await this.#rpc.unary(QUORATE.QuotaSet, request, 'write', callOptions(options))).quota!);
   }
 
   /** The quotas whose prefixes begin with `prefix`, in order. Needs read access to all keys under it. */
   async list(prefix: Bytes = '', options: CallOptions = {}): Promise<readonly Quota[]> {
-    return this.query({ prefix: copyBytes(prefix) }, options);
+    return this.#query({ prefix: copyBytes(prefix) }, options);
   }
 
   /** The quotas on any key that the caller may read or write, in order. Every user may ask for them. */
   listOwn(options: CallOptions = {}): Promise<readonly Quota[]> {
-    return this.query({ own: true }, options);
+    return this.#query({ own: true }, options);
   }
 
   /**
@@ -92,12 +92,12 @@ export class Quotas {
   async delete(prefix: Bytes, options: CallOptions = {}): Promise<Header> {
     const request = { prefix: copyBytes(prefix) };
     return toHeader(
-      (await this.rpc.unary(QUORATE.QuotaDelete, request, 'write', callOptions(options))).header,
+      (await this.#rpc.unary(QUORATE.QuotaDelete, request, 'write', callOptions(options))).header,
     );
   }
 
-  private async query(request: wire.Init<wire.QuotaListRequest>, options: CallOptions): Promise<Quota[]> {
-    return (await this.rpc.unary(QUORATE.QuotaList, request, 'read', callOptions(options))).quotas.map(
+  async #query(request: wire.Init<wire.QuotaListRequest>, options: CallOptions): Promise<Quota[]> {
+    return (await this.#rpc.unary(QUORATE.QuotaList, request, 'read', callOptions(options))).quotas.map(
       toQuota,
     );
   }
@@ -108,11 +108,11 @@ export class Quotas {
  * etcd, these methods fail with an error for which `isUnsupported` is true.
  */
 export class UserLimits {
-  private readonly rpc: RpcClient;
+  readonly #rpc: RpcClient;
 
   /** @internal */
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /**
@@ -121,18 +121,18 @@ export class UserLimits {
    */
   async set(user: string, bounds: UserBounds, options: CallOptions = {}): Promise<Header> {
     const request = { user, ...checkOptions(bounds, USER_RULES) };
-    return toHeader((await this.rpc.unary(QUORATE.LimitSet, request, 'write', callOptions(options))).header);
+    return toHeader((await this.#rpc.unary(QUORATE.LimitSet, request, 'write', callOptions(options))).header);
   }
 
   /** The limits of a user, or null if it has none. A user may ask for its own. */
   async get(user: string, options: CallOptions = {}): Promise<UserLimit | null> {
     if (user === '') throw localError('INVALID_ARGUMENT', 'the name of a user must not be empty');
-    return (await this.query(user, options))[0] ?? null;
+    return (await this.#query(user, options))[0] ?? null;
   }
 
   /** The users that have limits, in order of name. Needs root. */
   list(options: CallOptions = {}): Promise<readonly UserLimit[]> {
-    return this.query('', options);
+    return this.#query('', options);
   }
 
   /**
@@ -143,8 +143,8 @@ export class UserLimits {
     return this.set(user, {}, options);
   }
 
-  private async query(user: string, options: CallOptions): Promise<UserLimit[]> {
-    return (await this.rpc.unary(QUORATE.LimitList, { user }, 'read', callOptions(options))).limits.map(
+  async #query(user: string, options: CallOptions): Promise<UserLimit[]> {
+    return (await this.#rpc.unary(QUORATE.LimitList, { user }, 'read', callOptions(options))).limits.map(
       toLimit,
     );
   }

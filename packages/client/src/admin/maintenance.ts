@@ -75,15 +75,15 @@ function alarmKind(value: number): AlarmKind | number {
  * Except for alarms, each call concerns only the member that answers it, so use a client with one endpoint.
  */
 export class Maintenance {
-  private readonly rpc: RpcClient;
+  readonly #rpc: RpcClient;
 
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /** The version, database size and raft state of the member that answers. */
   async status(options: CallOptions = {}): Promise<Status> {
-    const s = await this.rpc.unary(MaintenanceService.Status, {}, 'read', callOptions(options));
+    const s = await this.#rpc.unary(MaintenanceService.Status, {}, 'read', callOptions(options));
     return printable({
       header: toHeader(s.header),
       version: s.version,
@@ -106,20 +106,20 @@ export class Maintenance {
 
   /** What the member that answers finds wrong with its store and its backup. Needs root, and Quorate. */
   async warnings(options: CallOptions = {}): Promise<readonly MemberWarning[]> {
-    const { warnings } = await this.rpc.unary(QUORATE.Warnings, {}, 'read', callOptions(options));
+    const { warnings } = await this.#rpc.unary(QUORATE.Warnings, {}, 'read', callOptions(options));
     return warnings.map(({ check, problem, advice }) => ({ check, problem, advice }));
   }
 
   /** Hash of the whole database file: for tests; not comparable between members. */
   async hash(options: CallOptions = {}): Promise<{ header: Header; hash: number }> {
-    const { header, hash } = await this.rpc.unary(MaintenanceService.Hash, {}, 'read', callOptions(options));
+    const { header, hash } = await this.#rpc.unary(MaintenanceService.Hash, {}, 'read', callOptions(options));
     return { header: toHeader(header), hash };
   }
 
   /** Hash of every record up to `revision` (0 for now): equal on members with equal data and compaction. */
   async hashKv(revision: number | bigint = 0, options: CallOptions = {}): Promise<HashKv> {
     const request = { revision: checkInt64(revision) };
-    const response = await this.rpc.unary(MaintenanceService.HashKV, request, 'read', callOptions(options));
+    const response = await this.#rpc.unary(MaintenanceService.HashKV, request, 'read', callOptions(options));
     return {
       header: toHeader(response.header),
       hash: response.hash,
@@ -131,7 +131,7 @@ export class Maintenance {
   /** The alarms of all members. */
   async alarms(options: CallOptions = {}): Promise<readonly Alarm[]> {
     const request = { action: Action.GET, memberID: 0, alarm: AlarmType.NONE };
-    const { alarms } = await this.rpc.unary(MaintenanceService.Alarm, request, 'read', callOptions(options));
+    const { alarms } = await this.#rpc.unary(MaintenanceService.Alarm, request, 'read', callOptions(options));
     return alarms.map((one) => printable({ memberId: one.memberID, kind: alarmKind(one.alarm) }));
   }
 
@@ -145,7 +145,7 @@ export class Maintenance {
         memberID: checkId(memberId),
         alarm: typeof kind === 'number' ? kind : AlarmType[kind],
       };
-      const { alarms } = await this.rpc.unary(
+      const { alarms } = await this.#rpc.unary(
         MaintenanceService.Alarm,
         request,
         'write',
@@ -160,7 +160,7 @@ export class Maintenance {
 
   /** Shrinks the member's database file. The member may be slow or unresponsive meanwhile. */
   async defragment(options: CallOptions = {}): Promise<void> {
-    await this.rpc.unary(MaintenanceService.Defragment, {}, 'write', callOptions(options));
+    await this.#rpc.unary(MaintenanceService.Defragment, {}, 'write', callOptions(options));
   }
 
   /**
@@ -169,7 +169,7 @@ export class Maintenance {
    */
   async *snapshot(options: CallOptions = {}): AsyncGenerator<SnapshotPart, void, void> {
     for await (const part of readStream(
-      this.rpc,
+      this.#rpc,
       MaintenanceService.Snapshot,
       {},
       'read',

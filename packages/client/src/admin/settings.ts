@@ -24,16 +24,16 @@ export interface Setting {
  * etcd, they fail with an error for which `isUnsupported` is true.
  */
 export class Settings {
-  private readonly rpc: RpcClient;
+  readonly #rpc: RpcClient;
 
   /** @internal */
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /** Every setting, whether or not the cluster has a value for it. */
   async list(options: CallOptions = {}): Promise<readonly Setting[]> {
-    return (await this.rpc.unary(QUORATE.SettingList, {}, 'read', callOptions(options))).settings.map(
+    return (await this.#rpc.unary(QUORATE.SettingList, {}, 'read', callOptions(options))).settings.map(
       toSetting,
     );
   }
@@ -49,20 +49,20 @@ export class Settings {
   ): Promise<Setting> {
     if (typeof value !== 'string' || value === '')
       throw localError('INVALID_ARGUMENT', 'the value of a setting must be a text that is not empty');
-    return this.change(name, value, options);
+    return this.#change(name, value, options);
   }
 
   /** Lets each member go back to its own value. `force` is as for `set`. */
   unset(name: SettingName, options: CallOptions & { readonly force?: boolean } = {}): Promise<Setting> {
-    return this.change(name, '', options);
+    return this.#change(name, '', options);
   }
 
-  private async change(
+  async #change(
     name: SettingName,
     value: string,
     { force = false, ...options }: CallOptions & { readonly force?: boolean },
   ): Promise<Setting> {
-    const { settings } = await this.rpc.unary(
+    const { settings } = await this.#rpc.unary(
       QUORATE.SettingSet,
       { name, value, force: force === true },
       'write',

@@ -11,26 +11,26 @@ import { type Comparison, compare, type Op, op } from '../kv/txn.ts';
 export class Agreement {
   /** Where this caller keeps its keys. It does not end in a slash. */
   readonly path: string;
-  private readonly folder: string;
-  private readonly others: readonly KeyRange[];
-  private readonly describe: (theirs: string) => string;
+  readonly #folder: string;
+  readonly #others: readonly KeyRange[];
+  readonly #describe: (theirs: string) => string;
 
   /** @param describe gives the message for a disagreement */
   constructor(folder: string, number: number, describe: (theirs: string) => string) {
-    this.folder = folder;
+    this.#folder = folder;
     this.path = `${folder}/${number}`;
-    this.others = [between(`${folder}/`, `${this.path}/`), between(`${this.path}0`, `${folder}0`)];
-    this.describe = describe;
+    this.#others = [between(`${folder}/`, `${this.path}/`), between(`${this.path}0`, `${folder}0`)];
+    this.#describe = describe;
   }
 
   /** True while no caller has another number. */
   get conditions(): Comparison[] {
-    return this.others.map((range) => compare.createRevision(range, '=', 0));
+    return this.#others.map((range) => compare.createRevision(range, '=', 0));
   }
 
   /** For the end of the branch that runs if the conditions are false. */
   get reads(): Op[] {
-    return this.others.map((range) => op.get(range, { limit: 1, keysOnly: true }));
+    return this.#others.map((range) => op.get(range, { limit: 1, keysOnly: true }));
   }
 
   /** @param result of a transaction that has run the `reads` */
@@ -38,7 +38,7 @@ export class Agreement {
     const [other] = responses
       .slice(-2)
       .flatMap((response) => (response.kind === 'range' ? response.kvs : []));
-    const [theirs = ''] = other?.name.slice(this.folder.length + 1).split('/') ?? [];
-    return localError('INVALID_ARGUMENT', this.describe(theirs));
+    const [theirs = ''] = other?.name.slice(this.#folder.length + 1).split('/') ?? [];
+    return localError('INVALID_ARGUMENT', this.#describe(theirs));
   }
 }

@@ -38,36 +38,36 @@ export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisp
   readonly leaseId: bigint;
   /** Aborted once the lease is lost or the session is closed: stop what the lock protects. */
   readonly signal: AbortSignal;
-  private readonly renewalOptions: KeepAliveOptions;
-  private keepAlive: KeepAlive | null = null;
-  private readonly aborter = new AbortController();
-  private lossError: ClientError | null = null;
-  private isOrphaned = false;
+  readonly #renewalOptions: KeepAliveOptions;
+  #keepAlive: KeepAlive | null = null;
+  readonly #aborter = new AbortController();
+  #lossError: ClientError | null = null;
+  #isOrphaned = false;
 
   /** @internal */
   constructor(client: Keys, leaseId: bigint, options: KeepAliveOptions) {
     this.client = client;
     this.leaseId = leaseId;
-    this.signal = this.aborter.signal;
-    this.renewalOptions = options;
+    this.signal = this.#aborter.signal;
+    this.#renewalOptions = options;
   }
 
   /** @internal It may be called again. */
   startRenewals(): void {
-    if (this.keepAlive !== null || this.signal.aborted) return;
-    this.keepAlive = this.client.lease.keepAlive(this.leaseId, this.renewalOptions);
-    this.keepAlive.lost.then(
-      () => this.markClosed(),
+    if (this.#keepAlive !== null || this.signal.aborted) return;
+    this.#keepAlive = this.client.lease.keepAlive(this.leaseId, this.#renewalOptions);
+    this.#keepAlive.lost.then(
+      () => this.#markClosed(),
       (error: unknown) => {
-        this.lossError = asClientError(error);
-        this.aborter.abort(this.lossError);
+        this.#lossError = asClientError(error);
+        this.#aborter.abort(this.#lossError);
       },
     );
   }
 
   /** Why the lease was lost, or null if it has not been. */
   get loss(): ClientError | null {
-    return this.lossError;
+    return this.#lossError;
   }
 
   /**
@@ -75,7 +75,7 @@ export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisp
    * lost may still be alive, so it gets one short attempt, whose failure is ignored. It may be called again.
    */
   async close(): Promise<void> {
-    this.stopRenewals();
+    this.#stopRenewals();
     if (this.loss === null) await this.client.lease.revoke(this.leaseId).catch(unlessGone);
     else if (this.loss.code !== 'LEASE_NOT_FOUND')
       await this.client.lease.revoke(this.leaseId, { timeoutMs: REVOKE_AFTER_LOSS_MS }).catch(() => {});
@@ -83,24 +83,24 @@ export class LeaseSession<Keys extends Keyspace = Keyspace> implements AsyncDisp
 
   /** Stops keeping it alive; the lease runs out by itself. Only an explicit `close` still revokes it. */
   orphan(): void {
-    this.isOrphaned = true;
-    this.stopRenewals();
+    this.#isOrphaned = true;
+    this.#stopRenewals();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     // Another session may have taken the lease over.
-    if (this.isOrphaned) return;
+    if (this.#isOrphaned) return;
     // If the server is unreachable, the lease expires by itself.
     await this.client.rpc.dispose(this.close());
   }
 
-  private stopRenewals(): void {
-    if (this.keepAlive === null) this.markClosed();
-    else this.keepAlive.stop();
+  #stopRenewals(): void {
+    if (this.#keepAlive === null) this.#markClosed();
+    else this.#keepAlive.stop();
   }
 
-  private markClosed(): void {
-    this.aborter.abort(new Error('the session was closed'));
+  #markClosed(): void {
+    this.#aborter.abort(new Error('the session was closed'));
   }
 }
 

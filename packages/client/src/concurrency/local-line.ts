@@ -24,15 +24,16 @@ interface Caller {
 }
 
 export class LocalLine {
-  private readonly limit: number;
-  private readonly callers: Caller[] = [];
+  readonly #limit: number;
+  readonly #callers: Caller[] = [];
 
   constructor(limit: number) {
-    this.limit = limit;
+    this.#limit = limit;
   }
 
   enter(createRevision: number): Place {
-    const { callers, limit } = this;
+    const callers = this.#callers;
+    const limit = this.#limit;
     const { promise, resolve } = Promise.withResolvers<number | null>();
     const caller = { createRevision, wake: resolve };
     const at = callers.findLastIndex((other) => other.createRevision < createRevision) + 1;

@@ -44,21 +44,21 @@ export class QueueEntry {
   readonly revision: number;
   /** Aborted once this is no longer held: it was released, its key was deleted, or its session has ended. */
   readonly signal: AbortSignal;
-  private readonly aborter = new AbortController();
-  private readonly head: Head;
-  private readonly watchTimer: Timer;
+  readonly #aborter = new AbortController();
+  readonly #head: Head;
+  readonly #watchTimer: Timer;
 
   /** @internal */
   constructor(head: Head) {
     const { session } = head;
-    this.head = head;
+    this.#head = head;
     this.session = session;
     this.key = head.key;
     this.revision = head.createRevision;
-    this.signal = this.aborter.signal;
-    this.watchTimer = session.client.rpc.clock.setTimer(WATCH_AFTER_MS, () => void this.watch());
-    session.signal.addEventListener('abort', this.onSessionEnd);
-    if (session.signal.aborted) this.onSessionEnd();
+    this.signal = this.#aborter.signal;
+    this.#watchTimer = session.client.rpc.clock.setTimer(WATCH_AFTER_MS, () => void this.#watch());
+    session.signal.addEventListener('abort', this.#onSessionEnd);
+    if (session.signal.aborted) this.#onSessionEnd();
   }
 
   /**
@@ -66,7 +66,7 @@ export class QueueEntry {
    * namespace.
    */
   get guard(): Comparison {
-    const key = concatBytes(this.head.queue.client.keyPrefix, this.key);
+    const key = concatBytes(this.#head.queue.client.keyPrefix, this.key);
     return absolute(compare.createRevision(key, '=', this.revision));
   }
 
@@ -75,16 +75,16 @@ export class QueueEntry {
    * @returns whether this entry still existed
    */
   leave(): Promise<boolean> {
-    return this.release(RELEASED);
+    return this.#release(RELEASED);
   }
 
-  private async release(reason: unknown): Promise<boolean> {
-    const { session, queue, limit, place, key } = this.head;
+  async #release(reason: unknown): Promise<boolean> {
+    const { session, queue, limit, place, key } = this.#head;
     const reads = place?.hasSuccessor()
       ? [op.get(queue.range, { limit, sortBy: 'create', order: 'ascend', keysOnly: true })]
       : [];
     const deletion = slotOf(queue.client, session, key).release(this.revision, ...reads);
-    this.end(reason);
+    this.#end(reason);
     try {
       const { succeeded, header, responses } = await deletion;
       const front = responses[1];
@@ -95,30 +95,30 @@ export class QueueEntry {
     }
   }
 
-  private readonly onSessionEnd = (): void => {
-    this.head.place?.leave();
-    this.end(sessionExpired(this.session.signal.reason));
+  readonly #onSessionEnd = (): void => {
+    this.#head.place?.leave();
+    this.#end(sessionExpired(this.session.signal.reason));
   };
 
-  private end(reason: unknown): void {
-    this.watchTimer.cancel();
-    this.session.signal.removeEventListener('abort', this.onSessionEnd);
-    this.head.ticket.leave();
-    this.aborter.abort(reason);
+  #end(reason: unknown): void {
+    this.#watchTimer.cancel();
+    this.session.signal.removeEventListener('abort', this.#onSessionEnd);
+    this.#head.ticket.leave();
+    this.#aborter.abort(reason);
   }
 
-  private async watch(): Promise<void> {
-    const reason = await this.untilLost().then(
+  async #watch(): Promise<void> {
+    const reason = await this.#untilLost().then(
       () => localError('LOCK_LOST', 'the key of the lock or leadership is gone'),
       (error: unknown) => error,
     );
     // The key may still exist, if it has left the queue or can no longer be watched.
-    if (!this.signal.aborted) await this.release(reason).catch(() => {});
+    if (!this.signal.aborted) await this.#release(reason).catch(() => {});
   }
 
-  private async untilLost(): Promise<void> {
+  async #untilLost(): Promise<void> {
     const { key, signal } = this;
-    const { queue, seenRevision } = this.head;
+    const { queue, seenRevision } = this.#head;
     // The record of a deletion has no create revision and no lease, so it is no entry.
     const isEntry = (kv: KeyValue | undefined): boolean =>
       kv?.createRevision === this.revision && queue.includes(kv);

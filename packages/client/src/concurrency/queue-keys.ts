@@ -33,40 +33,40 @@ export class QueueKeys {
   readonly range: KeyRange;
   readonly client: Keyspace;
   /** It shares no memory with the name, which the caller may reuse while it waits. */
-  private readonly prefix: Uint8Array;
+  readonly #prefix: Uint8Array;
 
   constructor(client: Keyspace, name: Bytes) {
     this.client = client;
-    this.prefix = concatBytes(toBytes(name), toBytes('/'));
-    this.range = between(this.keyEndingIn('-'), this.keyEndingIn('g'));
+    this.#prefix = concatBytes(toBytes(name), toBytes('/'));
+    this.range = between(this.#keyEndingIn('-'), this.#keyEndingIn('g'));
   }
 
   keyOf(leaseId: bigint): Uint8Array {
-    return this.keyEndingIn(leaseId.toString(16));
+    return this.#keyEndingIn(leaseId.toString(16));
   }
 
   /** @param kv a key in `range` */
   includes(kv: KeyValue): boolean {
-    return isContenderKey(toText(kv.key.subarray(this.prefix.length)), kv);
+    return isContenderKey(toText(kv.key.subarray(this.#prefix.length)), kv);
   }
 
   /** The oldest key, which is the holder's. */
   async head(call: CallOptions): Promise<Found> {
-    const { kvs, revision } = await this.first(1, 'ascend', 0, call);
+    const { kvs, revision } = await this.#first(1, 'ascend', 0, call);
     return { kv: kvs[0] ?? null, revision };
   }
 
   /** The newest `count` keys that were created up to `revision`, the newest first. */
   upTo(revision: number, count: number, call: CallOptions): Promise<Listed> {
-    return this.first(count, 'descend', revision, call);
+    return this.#first(count, 'descend', revision, call);
   }
 
-  private keyEndingIn(suffix: string): Uint8Array {
-    return concatBytes(this.prefix, toBytes(suffix));
+  #keyEndingIn(suffix: string): Uint8Array {
+    return concatBytes(this.#prefix, toBytes(suffix));
   }
 
   /** @param maxCreateRevision 0 for no limit */
-  private async first(
+  async #first(
     limit: number,
     order: 'ascend' | 'descend',
     maxCreateRevision: number,
@@ -85,7 +85,7 @@ export class QueueKeys {
           all.push(kv);
     } catch (error) {
       if (!isHistoryLost(error)) throw error;
-      return this.first(limit, order, maxCreateRevision, call);
+      return this.#first(limit, order, maxCreateRevision, call);
     }
     const sign = order === 'ascend' ? 1 : -1;
     all.sort((one, other) => sign * (one.createRevision - other.createRevision));

@@ -40,38 +40,38 @@ export interface Ticket {
 }
 
 export class QueueSlot {
-  private readonly client: Keyspace;
-  private readonly session: LeaseSession;
-  private readonly key: Uint8Array;
-  private readonly forget: () => void;
+  readonly #client: Keyspace;
+  readonly #session: LeaseSession;
+  readonly #key: Uint8Array;
+  readonly #forget: () => void;
   /** What admits each caller, in order. The first one may use the key. */
-  private readonly callers = new Set<() => void>();
-  private readonly deletions = new Set<Promise<void>>();
+  readonly #callers = new Set<() => void>();
+  readonly #deletions = new Set<Promise<void>>();
   /** Set while the clean-up is still to be repeated. */
-  private lateTimer: Timer | undefined;
+  #lateTimer: Timer | undefined;
 
   constructor(client: Keyspace, session: LeaseSession, key: Uint8Array, forget: () => void) {
-    this.client = client;
-    this.session = session;
-    this.key = key;
-    this.forget = forget;
+    this.#client = client;
+    this.#session = session;
+    this.#key = key;
+    this.#forget = forget;
   }
 
   /** Whether a caller of this session holds the key or waits for it. */
   get isTaken(): boolean {
-    return this.callers.size > 0;
+    return this.#callers.size > 0;
   }
 
   enter(): Ticket {
     const { promise, resolve } = Promise.withResolvers<void>();
-    if (this.callers.add(resolve).size === 1) resolve();
+    if (this.#callers.add(resolve).size === 1) resolve();
     const leave = (): void => {
-      this.callers.delete(resolve);
-      const [admitNext] = this.callers;
+      this.#callers.delete(resolve);
+      const [admitNext] = this.#callers;
       admitNext?.();
-      this.forgetIfUnused();
+      this.#forgetIfUnused();
     };
-    return { admitted: promise.then(() => Promise.all(this.deletions)), leave };
+    return { admitted: promise.then(() => Promise.all(this.#deletions)), leave };
   }
 
   /**
@@ -81,8 +81,8 @@ export class QueueSlot {
    * @returns a result that has succeeded if the key still existed
    */
   release(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {
-    return this.persist(
-      () => this.delete(revision, ...reads),
+    return this.#persist(
+      () => this.#delete(revision, ...reads),
       () => true,
     );
   }
@@ -90,39 +90,39 @@ export class QueueSlot {
   /** Reads the key first, because a call whose write got no response does not know the revision. */
   async cleanUp(): Promise<void> {
     const deletion = async (): Promise<void> => {
-      const own = await this.client.kv.get(this.key);
-      if (own !== null && own.lease !== 0n) await this.delete(own.createRevision);
+      const own = await this.#client.kv.get(this.#key);
+      if (own !== null && own.lease !== 0n) await this.#delete(own.createRevision);
     };
-    await this.persist(deletion).catch(() => {});
+    await this.#persist(deletion).catch(() => {});
   }
 
   /** Notes that a write of the key has failed with `error`. */
   writeFailed(error: unknown): void {
-    if (isOutage(error)) this.cleanUpLater(0);
+    if (isOutage(error)) this.#cleanUpLater(0);
   }
 
-  private cleanUpLater(round: number): void {
+  #cleanUpLater(round: number): void {
     const onDue = (): void => {
-      this.lateTimer = undefined;
-      if (this.session.signal.aborted) return;
-      if (round + 1 < LATE_WRITE_PAUSES_MS.length) this.cleanUpLater(round + 1);
+      this.#lateTimer = undefined;
+      if (this.#session.signal.aborted) return;
+      if (round + 1 < LATE_WRITE_PAUSES_MS.length) this.#cleanUpLater(round + 1);
       // An open call adopts the key or cleans up.
-      if (!this.isTaken && this.deletions.size === 0) void this.cleanUp();
+      if (!this.isTaken && this.#deletions.size === 0) void this.cleanUp();
     };
-    this.lateTimer?.cancel();
-    this.lateTimer = this.client.rpc.clock.setTimer(LATE_WRITE_PAUSES_MS[round]!, onDue, true);
+    this.#lateTimer?.cancel();
+    this.#lateTimer = this.#client.rpc.clock.setTimer(LATE_WRITE_PAUSES_MS[round]!, onDue, true);
   }
 
-  private forgetIfUnused(): void {
-    if (!this.isTaken && this.deletions.size === 0 && this.lateTimer === undefined) this.forget();
+  #forgetIfUnused(): void {
+    if (!this.isTaken && this.#deletions.size === 0 && this.#lateTimer === undefined) this.#forget();
   }
 
-  private delete(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {
-    const guard = compare.createRevision(this.key, '=', revision);
-    return this.client.kv
+  #delete(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {
+    const guard = compare.createRevision(this.#key, '=', revision);
+    return this.#client.kv
       .txn()
       .if(guard)
-      .do(op.delete(this.key), ...reads)
+      .do(op.delete(this.#key), ...reads)
       .commit();
   }
 
@@ -130,19 +130,19 @@ export class QueueSlot {
    * Returns the outcome of the first attempt; the caller does not wait for the others. They stop with the
    * session, whose lease then takes the key with it.
    */
-  private persist<T>(deletion: () => Promise<T>, isPassing = isOutage): Promise<T> {
+  #persist<T>(deletion: () => Promise<T>, isPassing = isOutage): Promise<T> {
     const first = deletion();
     let attempts = 0;
     const finish = (): void => {
-      this.deletions.delete(finished);
-      this.forgetIfUnused();
+      this.#deletions.delete(finished);
+      this.#forgetIfUnused();
     };
     const finished = throughOutages(() => (attempts++ === 0 ? first : deletion()), {
-      signal: this.session.signal,
+      signal: this.#session.signal,
       isPassing,
-      clock: this.client.rpc.clock,
+      clock: this.#client.rpc.clock,
     }).then(finish, finish);
-    this.deletions.add(finished);
+    this.#deletions.add(finished);
     return first;
   }
 }

@@ -47,30 +47,30 @@ export function poolOf(client: Keyspace): SessionPool {
 }
 
 export class SessionPool {
-  private readonly client: Keyspace;
+  readonly #client: Keyspace;
   /** Those that are not retired. */
-  private readonly sessions = new Set<Pooled>();
-  private readonly lines = new Map<string, Wanted>();
+  readonly #sessions = new Set<Pooled>();
+  readonly #lines = new Map<string, Wanted>();
 
   constructor(client: Keyspace) {
-    this.client = client;
+    this.#client = client;
     // Their callers learn of the closing from a renewal that fails.
     client.rpc.closed.addEventListener('abort', () => {
-      for (const pooled of this.sessions) this.retire(pooled);
+      for (const pooled of this.#sessions) this.#retire(pooled);
     });
   }
 
   /** @param queue stands for the queue's name in the whole store @param limit how many may hold it */
   lend(queue: string, limit: number, ttlSec: number): Loan {
-    const nowMs = this.client.rpc.clock.monotonicMs();
+    const nowMs = this.#client.rpc.clock.monotonicMs();
     const fits = (each: Pooled): boolean =>
       each.ttlSec === ttlSec &&
       nowMs < each.retiresMs &&
       each.queues.size < MAX_CALLERS &&
       !each.queues.has(queue);
-    const pooled = this.sessions.values().find(fits) ?? this.open(ttlSec);
+    const pooled = this.#sessions.values().find(fits) ?? this.#open(ttlSec);
     pooled.queues.add(queue);
-    const shared = this.lines.getOrInsertComputed(queue, () => ({ line: new LocalLine(limit), loans: 0 }));
+    const shared = this.#lines.getOrInsertComputed(queue, () => ({ line: new LocalLine(limit), loans: 0 }));
     shared.loans++;
     // A caller whose session is ready must not overtake one that still waits for its grant.
     const own = (): Promise<LeaseSession> => pooled.session;
@@ -79,29 +79,29 @@ export class SessionPool {
       session: shared.latest,
       line: shared.line,
       giveBack: (isSuspect) => {
-        if (--shared.loans === 0) this.lines.delete(queue);
+        if (--shared.loans === 0) this.#lines.delete(queue);
         pooled.queues.delete(queue);
-        if (isSuspect || !this.sessions.has(pooled)) this.retire(pooled);
+        if (isSuspect || !this.#sessions.has(pooled)) this.#retire(pooled);
       },
     };
   }
 
-  private open(ttlSec: number): Pooled {
-    const { client } = this;
+  #open(ttlSec: number): Pooled {
+    const client = this.#client;
     const { clock } = client.rpc;
     const session = grantSessionLease(client, { ttlSec }).then((lease) => {
       pooled.retiresMs = lease.deadlineMs - (2000 * lease.ttlSec) / 3;
-      pooled.timer = clock.setTimer(pooled.retiresMs - clock.monotonicMs(), () => this.retire(pooled), true);
+      pooled.timer = clock.setTimer(pooled.retiresMs - clock.monotonicMs(), () => this.#retire(pooled), true);
       return new LeaseSession(client, lease.id, { lastsUntilMs: lease.deadlineMs });
     });
     const pooled: Pooled = { session, ttlSec, queues: new Set(), retiresMs: Number.POSITIVE_INFINITY };
-    session.catch(() => this.sessions.delete(pooled));
-    this.sessions.add(pooled);
+    session.catch(() => this.#sessions.delete(pooled));
+    this.#sessions.add(pooled);
     return pooled;
   }
 
-  private retire(pooled: Pooled): void {
-    this.sessions.delete(pooled);
+  #retire(pooled: Pooled): void {
+    this.#sessions.delete(pooled);
     const next = async (session: LeaseSession): Promise<void> => {
       pooled.timer?.cancel();
       if (pooled.queues.size > 0) session.startRenewals();

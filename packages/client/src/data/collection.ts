@@ -83,20 +83,20 @@ const RULES = {
 
 /** Typed values under a prefix. Their keys are given and returned without it. */
 export class Collection<Value, Input = Value> {
-  private readonly keys: Keyspace;
-  private readonly format: ValueFormat<Value, Input>;
-  private readonly inRuns = new WeakMap<Run, InRun<Value, Input>>();
+  readonly #keys: Keyspace;
+  readonly #format: ValueFormat<Value, Input>;
+  readonly #inRuns = new WeakMap<Run, InRun<Value, Input>>();
 
   /** @internal */
   constructor(keys: Keyspace, options: CollectionOptions<Value, Input>) {
-    this.keys = keys;
-    this.format = new ValueFormat(checkOptions(options, FORMAT_RULES));
+    this.#keys = keys;
+    this.#format = new ValueFormat(checkOptions(options, FORMAT_RULES));
   }
 
   /** The value of a key, or null. @throws InvalidValueError if the stored value does not fit */
   async get(key: string, options: CallOptions = {}): Promise<Value | null> {
-    const kv = await this.keys.kv.get(key, callOptions(options));
-    return kv && this.read(kv);
+    const kv = await this.#keys.kv.get(key, callOptions(options));
+    return kv && this.#read(kv);
   }
 
   /**
@@ -106,8 +106,8 @@ export class Collection<Value, Input = Value> {
    */
   async put(key: string, input: Input, options: Lifetime & CommitOptions & CallOptions = {}): Promise<Value> {
     const { onCommit, ...rest } = checkOptions(options, RULES.put);
-    const { bytes, value } = await this.format.prepare(key, input);
-    const { header } = await this.keys.kv.put(key, bytes, rest);
+    const { bytes, value } = await this.#format.prepare(key, input);
+    const { header } = await this.#keys.kv.put(key, bytes, rest);
     guarded(() => onCommit?.(header.revision));
     return value;
   }
@@ -115,14 +115,14 @@ export class Collection<Value, Input = Value> {
   /** @returns whether the key existed */
   async delete(key: string, options: CommitOptions & CallOptions = {}): Promise<boolean> {
     const { onCommit, ...call } = checkOptions(options, RULES.delete);
-    const { header, deleted } = await this.keys.kv.delete(toBytes(key), call);
+    const { header, deleted } = await this.#keys.kv.delete(toBytes(key), call);
     guarded(() => onCommit?.(header.revision));
     return deleted > 0;
   }
 
   /** All values as of one revision, in key order. Those that do not fit are in the list's `invalid`. */
   async list(options: CallOptions = {}): Promise<ItemList<Value>> {
-    return listOf(this.keys.kv.scan(allKeys(), callOptions(options)), (kv) => this.read(kv));
+    return listOf(this.#keys.kv.scan(allKeys(), callOptions(options)), (kv) => this.#read(kv));
   }
 
   /**
@@ -132,8 +132,8 @@ export class Collection<Value, Input = Value> {
   async *scan(options: ScanOptions = {}): AsyncGenerator<Item<Value>, void, void> {
     const { after, onInvalid, ...rest } = checkOptions(options, RULES.scan);
     const range = after === undefined ? allKeys() : fromKey(keyAfter(toBytes(after)));
-    for await (const kv of this.keys.kv.scan(range, rest)) {
-      const value = await orInvalid(this.read(kv));
+    for await (const kv of this.#keys.kv.scan(range, rest)) {
+      const value = await orInvalid(this.#read(kv));
       if (!(value instanceof InvalidValueError)) yield { key: kv.name, value, revision: kv.modRevision };
       else if (onInvalid === undefined) throw value;
       else await onInvalid(value);
@@ -156,7 +156,7 @@ export class Collection<Value, Input = Value> {
     const { repair, ...rest } = checkOptions(options, RULES.update);
     const work = async (tx: Transaction): Promise<Value | null> => {
       const kv = await tx.get(key);
-      const draft = kv && (await orInvalid(this.format.draft(key, kv.value)));
+      const draft = kv && (await orInvalid(this.#format.draft(key, kv.value)));
       const isInvalid = draft instanceof InvalidValueError;
       if (isInvalid && repair === undefined) throw draft;
       const input = await (isInvalid ? repair!(draft, kv!) : change(draft ? draft.value : null));
@@ -166,11 +166,11 @@ export class Collection<Value, Input = Value> {
       }
       const { bytes, value } = await (draft && !isInvalid
         ? draft.prepare(input)
-        : this.format.prepare(key, input));
+        : this.#format.prepare(key, input));
       tx.put(key, bytes, { ignoreLease: kv !== null });
       return value;
     };
-    return transact(this.keys, work, rest);
+    return transact(this.#keys, work, rest);
   }
 
   /**
@@ -179,14 +179,17 @@ export class Collection<Value, Input = Value> {
    */
   in(tx: Transaction): CollectionInTransaction<Value, Input> {
     if (!(tx instanceof Run)) throw localError('INVALID_ARGUMENT', 'in takes the argument of transact');
-    const { rpc, keyPrefix } = this.keys;
+    const { rpc, keyPrefix } = this.#keys;
     const { length } = tx.client.keyPrefix;
     if (tx.client.rpc !== rpc || !equalBytes(keyPrefix.subarray(0, length), tx.client.keyPrefix))
       throw localError(
         'INVALID_ARGUMENT',
         'the collection is outside the client or namespace of this transaction',
       );
-    return this.inRuns.getOrInsertComputed(tx, () => new InRun(tx, keyPrefix.subarray(length), this.format));
+    return this.#inRuns.getOrInsertComputed(
+      tx,
+      () => new InRun(tx, keyPrefix.subarray(length), this.#format),
+    );
   }
 
   /**
@@ -194,8 +197,8 @@ export class Collection<Value, Input = Value> {
    * fit comes as a change of the type `invalid`, and the watch goes on.
    */
   watch(options: Pick<WatchOptions, 'startRevision' | 'signal'> = {}): CollectionWatch<Value> {
-    const watch = this.keys.watch(allKeys(), checkOptions(options, RULES.watch));
-    const read = (kv: KeyValue) => orInvalid(this.read(kv).then((value) => ({ value })));
+    const watch = this.#keys.watch(allKeys(), checkOptions(options, RULES.watch));
+    const read = (kv: KeyValue) => orInvalid(this.#read(kv).then((value) => ({ value })));
     return {
       created: watch.created,
       cancel: () => watch.cancel(),
@@ -215,45 +218,45 @@ export class Collection<Value, Input = Value> {
    * the first reading.
    */
   view(options: AbortOptions = {}): Promise<View<Value>> {
-    return openView(this.keys, allKeys(), (kv) => this.read(kv), options);
+    return openView(this.#keys, allKeys(), (kv) => this.#read(kv), options);
   }
 
-  private read({ name, value }: KeyValue): Promise<Value> {
-    return this.format.parse(name, value);
+  #read({ name, value }: KeyValue): Promise<Value> {
+    return this.#format.parse(name, value);
   }
 }
 
 class InRun<Value, Input> implements CollectionInTransaction<Value, Input> {
-  private readonly run: Run;
+  readonly #run: Run;
   /** What the collection's prefix adds to that of the transaction. */
-  private readonly prefix: KeyPrefix;
-  private readonly format: ValueFormat<Value, Input>;
+  readonly #prefix: KeyPrefix;
+  readonly #format: ValueFormat<Value, Input>;
   /** The latest reading of each key. */
-  private readonly drafts = new Map<string, Draft<Value, Input>>();
+  readonly #drafts = new Map<string, Draft<Value, Input>>();
 
   constructor(run: Run, prefix: Uint8Array, format: ValueFormat<Value, Input>) {
-    this.run = run;
-    this.prefix = new KeyPrefix(prefix);
-    this.format = format;
+    this.#run = run;
+    this.#prefix = new KeyPrefix(prefix);
+    this.#format = format;
   }
 
   async get(key: string): Promise<Value | null> {
-    const kv = await this.run.get(this.wholeKey(key));
-    return kv && this.read(key, kv.value);
+    const kv = await this.#run.get(this.#wholeKey(key));
+    return kv && this.#read(key, kv.value);
   }
 
   async list(): Promise<ItemList<Value>> {
-    const kvs = await this.run.range(this.prefix.range(allKeys()));
-    const stripped = kvs.map((kv) => withBytes(kv, this.prefix.strip(kv.key), kv.value));
-    return listOf(stripped, ({ name, value }) => this.read(name, value));
+    const kvs = await this.#run.range(this.#prefix.range(allKeys()));
+    const stripped = kvs.map((kv) => withBytes(kv, this.#prefix.strip(kv.key), kv.value));
+    return listOf(stripped, ({ name, value }) => this.#read(name, value));
   }
 
   put(key: string, input: Input, options: Lifetime = {}): void {
-    const [wholeKey, draft] = [this.wholeKey(key), this.drafts.get(key)];
+    const [wholeKey, draft] = [this.#wholeKey(key), this.#drafts.get(key)];
     const { lease, ttlSec, ignoreLease } = checkOptions(options, LIFETIME_RULES);
     const keepsLease = draft !== undefined && (lease ?? ttlSec ?? ignoreLease) === undefined;
-    const prepared = draft?.prepare(input) ?? this.format.prepare(key, input);
-    this.run.putLater(
+    const prepared = draft?.prepare(input) ?? this.#format.prepare(key, input);
+    this.#run.putLater(
       wholeKey,
       prepared.then(({ bytes }) => bytes),
       keepsLease ? { ignoreLease: true } : options,
@@ -261,18 +264,18 @@ class InRun<Value, Input> implements CollectionInTransaction<Value, Input> {
   }
 
   delete(key: string): void {
-    this.drafts.delete(key);
-    this.run.delete(this.wholeKey(key));
+    this.#drafts.delete(key);
+    this.#run.delete(this.#wholeKey(key));
   }
 
-  private async read(key: string, bytes: Uint8Array): Promise<Value> {
-    const draft = await this.format.draft(key, bytes);
-    this.drafts.set(key, draft);
+  async #read(key: string, bytes: Uint8Array): Promise<Value> {
+    const draft = await this.#format.draft(key, bytes);
+    this.#drafts.set(key, draft);
     return draft.value;
   }
 
-  private wholeKey(key: string): Uint8Array {
-    return this.prefix.range(oneKey(key)).key;
+  #wholeKey(key: string): Uint8Array {
+    return this.#prefix.range(oneKey(key)).key;
   }
 }
 

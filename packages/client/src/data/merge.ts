@@ -35,11 +35,11 @@ export class Merge {
    * something else, the schema has an order of its own, or reads the new place differently.
    */
   readonly expected: [Path, unknown][] = [];
-  private readonly origins: Origins;
+  readonly #origins: Origins;
   /** For each part of `before`, the stored one. */
-  private readonly storedParts: Origins;
+  readonly #storedParts: Origins;
   /** How many moved parts contain the place that is being merged. */
-  private moveDepth = 0;
+  #moveDepth = 0;
 
   /**
    * @param before what the schema has made of `stored`
@@ -47,59 +47,59 @@ export class Merge {
    * @throws Refusal
    */
   constructor(stored: unknown, before: unknown, after: unknown, origins: Origins) {
-    this.origins = origins;
-    this.storedParts = originsOf(before, stored);
-    this.result = this.merge(stored, before, after, []);
+    this.#origins = origins;
+    this.#storedParts = originsOf(before, stored);
+    this.result = this.#merge(stored, before, after, []);
   }
 
-  private merge(stored: unknown, before: unknown, after: unknown, path: Path): unknown {
-    const origin = this.origins.get(after);
+  #merge(stored: unknown, before: unknown, after: unknown, path: Path): unknown {
+    const origin = this.#origins.get(after);
     if (origin === undefined || origin === before || isEqual(before, after))
-      return this.mergeInPlace(stored, before, after, path);
+      return this.#mergeInPlace(stored, before, after, path);
     // The program has moved this part here. What the schema hides belongs to the part, and not to the place.
-    if (!this.hasStoredForm(after)) return this.mergeInPlace(undefined, undefined, after, path);
-    this.moveDepth++;
-    const moved = this.mergeInPlace(this.storedParts.get(origin), origin, after, path);
-    this.moveDepth--;
+    if (!this.#hasStoredForm(after)) return this.#mergeInPlace(undefined, undefined, after, path);
+    this.#moveDepth++;
+    const moved = this.#mergeInPlace(this.#storedParts.get(origin), origin, after, path);
+    this.#moveDepth--;
     return moved;
   }
 
-  private mergeInPlace(stored: unknown, before: unknown, after: unknown, path: Path): unknown {
+  #mergeInPlace(stored: unknown, before: unknown, after: unknown, path: Path): unknown {
     if (isEqual(before, after)) {
-      if (this.moveDepth > 0 || path.some((step) => typeof step === 'number'))
+      if (this.#moveDepth > 0 || path.some((step) => typeof step === 'number'))
         this.expected.push([path, before]);
       if (before !== undefined) this.unchanged.push({ path, part: before });
       return stored;
     }
     if (isPlain(stored) && hasFields(before) && hasFields(after))
-      return this.mergeFields(stored, before, after, path);
+      return this.#mergeFields(stored, before, after, path);
     if (Array.isArray(stored) && Array.isArray(before) && Array.isArray(after) && !isEqual(stored, before))
-      return this.mergeElements(stored, before, after, path);
-    if (this.containsStoredForm(after))
+      return this.#mergeElements(stored, before, after, path);
+    if (this.#containsStoredForm(after))
       return Array.isArray(after)
-        ? after.map((element, at) => this.merge(undefined, undefined, element, [...path, at]))
-        : this.mergeFields({}, {}, after as Fields, path);
+        ? after.map((element, at) => this.#merge(undefined, undefined, element, [...path, at]))
+        : this.#mergeFields({}, {}, after as Fields, path);
     if (!isEqual(stored, after)) this.changed.push({ path, part: before === undefined ? stored : undefined });
     return after;
   }
 
   /** Whether the program was given this part, and it is stored otherwise than the schema shows it. */
-  private hasStoredForm(part: unknown): boolean {
-    const origin = this.origins.get(part);
-    const stored = this.storedParts.get(origin);
+  #hasStoredForm(part: unknown): boolean {
+    const origin = this.#origins.get(part);
+    const stored = this.#storedParts.get(origin);
     return stored !== undefined && !isEqual(stored, origin);
   }
 
-  private containsStoredForm(value: unknown): boolean {
+  #containsStoredForm(value: unknown): boolean {
     if (!Array.isArray(value) && !isPlain(value)) return false;
-    return Object.values(value).some((part) => this.hasStoredForm(part) || this.containsStoredForm(part));
+    return Object.values(value).some((part) => this.#hasStoredForm(part) || this.#containsStoredForm(part));
   }
 
-  private mergeFields(stored: Fields, before: Fields, after: Fields, path: Path): Fields {
+  #mergeFields(stored: Fields, before: Fields, after: Fields, path: Path): Fields {
     const names = new Set([stored, before, after].flatMap(Object.keys));
     const merged = Array.from(names, (name) => {
       const parts = [fieldOf(stored, name), fieldOf(before, name), fieldOf(after, name)] as const;
-      const part = this.merge(...parts, [...path, name]);
+      const part = this.#merge(...parts, [...path, name]);
       if (part !== undefined && parts[0] === undefined && Object.hasOwn(before, name))
         this.overridden.push([...path, name]);
       return [name, part] as const;
@@ -107,18 +107,18 @@ export class Merge {
     return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
   }
 
-  private mergeElements(stored: unknown[], before: unknown[], after: unknown[], path: Path): unknown[] {
+  #mergeElements(stored: unknown[], before: unknown[], after: unknown[], path: Path): unknown[] {
     if (stored.length !== before.length)
       throw new Refusal(path, 'the schema adds or drops elements here, so a change could lose some');
     // An element is known if it is the very object that the program got, or if it has not changed.
-    const kept = new Set(after.map((element) => this.origins.get(element)));
+    const kept = new Set(after.map((element) => this.#origins.get(element)));
     const left = [...before.keys()].filter((at) => !kept.has(before[at]));
     const byLook = Map.groupBy(left.toReversed(), (at) => fingerprintOf(before[at]));
     for (const [look, twins] of byLook)
       if (new Set(twins.map((at) => fingerprintOf(stored[at]))).size > 1) byLook.delete(look);
     let hasNewObject = false;
     const sources = after.map((element) => {
-      if (this.origins.has(element)) return -1;
+      if (this.#origins.has(element)) return -1;
       const twins = byLook.get(fingerprintOf(element));
       if (twins?.length && isEqual(before[twins.at(-1)!], element)) return twins.pop()!;
       hasNewObject ||= typeof element === 'object';
@@ -131,7 +131,7 @@ export class Merge {
         'the elements have data that this schema does not show, which a copy would lose; change them in place',
       );
     return after.map((element, at) =>
-      this.merge(stored[sources[at]!], before[sources[at]!], element, [...path, at]),
+      this.#merge(stored[sources[at]!], before[sources[at]!], element, [...path, at]),
     );
   }
 }

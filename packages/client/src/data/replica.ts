@@ -31,39 +31,39 @@ export class Replica<Value> implements Source<Value> {
   revision = 0;
   readonly client: Keyspace;
   /** Confirming is upkeep, so the content does not grow stale while idle time is skipped. */
-  private readonly upkeep: Clock;
+  readonly #upkeep: Clock;
   readonly range: KeyRange;
   readonly content: ViewContent<Value>;
-  private readonly closed: AbortSignal;
+  readonly #closed: AbortSignal;
   /** The cluster that `revision` belongs to. */
-  private clusterId = 0n;
+  #clusterId = 0n;
   /** When the content was last known to be current. Null while it has to be listed again. */
-  private confirmedMs: number | null = null;
+  #confirmedMs: number | null = null;
   /** When the listing began that the content goes back to. */
-  private listedMs = 0;
+  #listedMs = 0;
   /** Ends the watch. Its argument says whether the range has to be listed again. */
-  private interrupt: (mustList: boolean) => void = () => {};
+  #interrupt: (mustList: boolean) => void = () => {};
   /**
    * A stream for this replica alone, from the first time that it needs a progress report. etcd gives none on
    * a stream where any other watch is behind, or waits for the next revision.
    */
-  private ownHub: WatchHub | undefined;
-  private trustsProgress: boolean | undefined;
+  #ownHub: WatchHub | undefined;
+  #trustsProgress: boolean | undefined;
   /** Whether a compaction has ever overtaken a listing. Later ones then need no history. */
   #wasOvertaken = false;
   /** Wakes `catchUp` after each step. */
-  private onStep: () => void = () => {};
+  #onStep: () => void = () => {};
 
   constructor(client: Keyspace, range: KeyRange, content: ViewContent<Value>, closed: AbortSignal) {
     this.client = client;
-    this.upkeep = upkeepOf(client.rpc.clock);
+    this.#upkeep = upkeepOf(client.rpc.clock);
     this.range = range;
     this.content = content;
-    this.closed = closed;
+    this.#closed = closed;
   }
 
   get isStale(): boolean {
-    return this.confirmedMs === null || this.upkeep.monotonicMs() - this.confirmedMs > STALE_AFTER_MS;
+    return this.#confirmedMs === null || this.#upkeep.monotonicMs() - this.#confirmedMs > STALE_AFTER_MS;
   }
 
   async list(call: CallOptions): Promise<void> {
@@ -74,30 +74,30 @@ export class Replica<Value> implements Source<Value> {
         if (!isHistoryLost(error)) throw error;
       }
       await sleep(pauseMs, call.signal, this.client.rpc.clock);
-      this.trustsProgress ??= await hasOrderedProgress(this.client, call.signal);
+      this.#trustsProgress ??= await hasOrderedProgress(this.client, call.signal);
       this.#wasOvertaken = true;
     }
   }
 
   async #listOnce(call: CallOptions): Promise<void> {
-    const beganMs = this.upkeep.monotonicMs();
+    const beganMs = this.#upkeep.monotonicMs();
     const header = await readHeader(this, call);
-    const { listing, revision, changed } = await (this.#wasOvertaken && this.trustsProgress
+    const { listing, revision, changed } = await (this.#wasOvertaken && this.#trustsProgress
       ? listWatching(this, this.#ownStream(), call)
       : listAt(this, header.revision, call));
-    throwIfAborted(this.closed);
+    throwIfAborted(this.#closed);
     this.content.replace(listing, changed);
-    [this.revision, this.clusterId, this.listedMs] = [revision, header.clusterId, beganMs];
-    this.confirmedMs = this.upkeep.monotonicMs();
-    this.onStep();
+    [this.revision, this.#clusterId, this.#listedMs] = [revision, header.clusterId, beganMs];
+    this.#confirmedMs = this.#upkeep.monotonicMs();
+    this.#onStep();
   }
 
   /** Follows the store after the first `list`. It rejects when it is closed, or cannot go on. */
   async run(): Promise<never> {
     for (;;) {
-      if (!(await this.follow())) continue;
-      this.confirmedMs = null;
-      await readWithLeader(this.client, (call) => this.list(call), this.closed);
+      if (!(await this.#follow())) continue;
+      this.#confirmedMs = null;
+      await readWithLeader(this.client, (call) => this.list(call), this.#closed);
     }
   }
 
@@ -107,53 +107,57 @@ export class Replica<Value> implements Source<Value> {
    * none is missing. Only one call may run at a time.
    */
   async catchUp(): Promise<void> {
-    const { client, closed: signal } = this;
-    const [askedMs, shown] = [this.upkeep.monotonicMs(), this.revision];
+    const signal = this.#closed;
+    const { client } = this;
+    const [askedMs, shown] = [this.#upkeep.monotonicMs(), this.revision];
     const { revision, clusterId } = await readHeader(this, { signal, requireLeader: true });
-    for (let pauseMs = ASK_AGAIN_MS.first; this.listedMs < askedMs;) {
-      if (this.confirmedMs !== null) {
-        if (revision < shown || clusterId !== this.clusterId) this.interrupt(true);
+    for (let pauseMs = ASK_AGAIN_MS.first; this.#listedMs < askedMs;) {
+      if (this.#confirmedMs !== null) {
+        if (revision < shown || clusterId !== this.#clusterId) this.#interrupt(true);
         else if (this.revision >= revision) {
-          this.confirmedMs = Math.max(this.confirmedMs, askedMs);
+          this.#confirmedMs = Math.max(this.#confirmedMs, askedMs);
           return;
-        } else if (this.trustsProgress === undefined) {
-          this.trustsProgress = await hasOrderedProgress(client, signal);
+        } else if (this.#trustsProgress === undefined) {
+          this.#trustsProgress = await hasOrderedProgress(client, signal);
           continue;
-        } else this.requestProgress();
+        } else this.#requestProgress();
       }
       const step = Promise.withResolvers<void>();
       const timer = client.rpc.clock.setTimer(pauseMs, step.resolve);
-      this.onStep = () => (this.revision >= revision || this.listedMs >= askedMs) && step.resolve();
+      this.#onStep = () => (this.revision >= revision || this.#listedMs >= askedMs) && step.resolve();
       await step.promise;
       timer.cancel();
       throwIfAborted(signal);
-      if (this.revision < revision && this.upkeep.monotonicMs() - askedMs > client.rpc.settings.callTimeoutMs)
+      if (
+        this.revision < revision &&
+        this.#upkeep.monotonicMs() - askedMs > client.rpc.settings.callTimeoutMs
+      )
         throw tooLate(client);
       pauseMs = Math.min(2 * pauseMs, ASK_AGAIN_MS.last);
     }
   }
 
-  private requestProgress(): void {
-    if (!this.trustsProgress) this.interrupt(true);
-    else if (this.ownHub) this.ownHub.requestProgress();
+  #requestProgress(): void {
+    if (!this.#trustsProgress) this.#interrupt(true);
+    else if (this.#ownHub) this.#ownHub.requestProgress();
     else {
       this.#ownStream();
-      this.interrupt(false);
+      this.#interrupt(false);
     }
   }
 
   /** @returns whether the range has to be listed again, before another watch takes over */
-  private async follow(): Promise<boolean> {
+  async #follow(): Promise<boolean> {
     const ending = new AbortController();
-    const signal = AbortSignal.any([ending.signal, this.closed]);
+    const signal = AbortSignal.any([ending.signal, this.#closed]);
     const interrupted = Promise.withResolvers<boolean>();
-    this.interrupt = interrupted.resolve;
+    this.#interrupt = interrupted.resolve;
     const stopObserving = this.client.rpc.endpoints.observe(({ state }) => {
       if (state !== 'connected') interrupted.resolve(true);
     });
-    const watcher = this.ownHub ? this.#ownStream() : this.client;
+    const watcher = this.#ownHub ? this.#ownStream() : this.client;
     try {
-      const work = [this.applyEvents(watcher, signal), this.keepConfirming(watcher, signal)];
+      const work = [this.#applyEvents(watcher, signal), this.#keepConfirming(watcher, signal)];
       return (await Promise.race([...work, interrupted.promise])) ?? true;
     } catch (error) {
       if (!isOutage(error) && !isHistoryLost(error)) throw error;
@@ -165,8 +169,8 @@ export class Replica<Value> implements Source<Value> {
   }
 
   #ownStream(): Pick<Keyspace, 'watch'> & Pick<WatchHub, 'requestProgress'> {
-    this.ownHub ??= new WatchHub(this.client.rpc, true, new Set());
-    const [hub, prefix] = [this.ownHub, new KeyPrefix(this.client.keyPrefix)];
+    this.#ownHub ??= new WatchHub(this.client.rpc, true, new Set());
+    const [hub, prefix] = [this.#ownHub, new KeyPrefix(this.client.keyPrefix)];
     return {
       watch: (selector, options = {}) =>
         prefix.watch(selector, hub.watch(prefix.range(toRange(selector)), options)),
@@ -174,15 +178,15 @@ export class Replica<Value> implements Source<Value> {
     };
   }
 
-  private async applyEvents(watcher: Pick<Keyspace, 'watch'>, signal: AbortSignal): Promise<void> {
+  async #applyEvents(watcher: Pick<Keyspace, 'watch'>, signal: AbortSignal): Promise<void> {
     for await (const batch of watchAfter(watcher, this.range, this.revision, { signal })) {
-      if (batch.header.clusterId !== 0n && batch.header.clusterId !== this.clusterId) return;
+      if (batch.header.clusterId !== 0n && batch.header.clusterId !== this.#clusterId) return;
       const changes = await this.content.updatesOf(batch);
       // A new listing may have begun while the values were validated.
       if (signal.aborted) return;
       this.content.apply(changes);
       this.revision = revisionAfter(batch, this.revision);
-      this.onStep();
+      this.#onStep();
     }
   }
 
@@ -190,18 +194,18 @@ export class Replica<Value> implements Source<Value> {
    * A watch is silent both when nothing changes and when its member is frozen or behind. The answer to a new
    * watch comes on the same stream, and so tells which it is. Resolves if the store has another history now.
    */
-  private async keepConfirming(watcher: Pick<Keyspace, 'watch'>, signal: AbortSignal): Promise<void> {
+  async #keepConfirming(watcher: Pick<Keyspace, 'watch'>, signal: AbortSignal): Promise<void> {
     const call = { signal, requireLeader: true };
     for (;;) {
-      await sleep(CONFIRM_INTERVAL_MS, signal, this.upkeep);
-      const [askedMs, shown] = [this.upkeep.monotonicMs(), this.revision];
+      await sleep(CONFIRM_INTERVAL_MS, signal, this.#upkeep);
+      const [askedMs, shown] = [this.#upkeep.monotonicMs(), this.revision];
       const { revision, clusterId } = await readHeader(this, call);
-      if (revision < shown || clusterId !== this.clusterId) return;
+      if (revision < shown || clusterId !== this.#clusterId) return;
       if (revision > this.revision) {
         await using probe = watcher.watch(this.range.key, call);
         if ((await probe.created).revision < revision) continue;
       }
-      if (!signal.aborted) this.confirmedMs = askedMs;
+      if (!signal.aborted) this.#confirmedMs = askedMs;
     }
   }
 }

@@ -12,15 +12,15 @@ interface Leaf<Item> {
 
 export class SortedMap<Item> {
   /** None is empty. */
-  private leaves: Leaf<Item>[] = [];
+  #leaves: Leaf<Item>[] = [];
   /** Whether an iterator may still use `leaves`. */
-  private isShared = false;
+  #isShared = false;
 
   /** Sets a key, or deletes it if `item` is undefined. */
   set(key: string, item: Item | undefined): void {
-    if (this.isShared) this.leaves = this.leaves.slice();
-    this.isShared = false;
-    const { leaves } = this;
+    if (this.#isShared) this.#leaves = this.#leaves.slice();
+    this.#isShared = false;
+    const leaves = this.#leaves;
     const place = Math.max(0, countWhile(leaves, ({ keys }) => keys[0]! <= key) - 1);
     const old = leaves[place] ?? { keys: [], items: [] };
     const at = countWhile(old.keys, (other) => other < key);
@@ -36,31 +36,31 @@ export class SortedMap<Item> {
 
   /** The items as they are now, each passed through `read`. Later changes do not show. */
   values<Result>(read: (item: Item) => Result): IterableIterator<Result> {
-    this.isShared = true;
-    return new Cursor(this.leaves, read);
+    this.#isShared = true;
+    return new Cursor(this.#leaves, read);
   }
 }
 
 /** Not a generator, which takes several times as long for each item. */
 class Cursor<Item, Result> implements IterableIterator<Result> {
-  private readonly leaves: readonly Leaf<Item>[];
-  private readonly read: (item: Item) => Result;
-  private items: readonly Item[] = [];
-  private nextLeaf = 0;
-  private nextItem = 0;
+  readonly #leaves: readonly Leaf<Item>[];
+  readonly #read: (item: Item) => Result;
+  #items: readonly Item[] = [];
+  #nextLeaf = 0;
+  #nextItem = 0;
 
   constructor(leaves: readonly Leaf<Item>[], read: (item: Item) => Result) {
-    this.leaves = leaves;
-    this.read = read;
+    this.#leaves = leaves;
+    this.#read = read;
   }
 
   next(): IteratorResult<Result> {
-    if (this.nextItem === this.items.length) {
-      if (this.nextLeaf === this.leaves.length) return { done: true, value: undefined };
-      this.items = this.leaves[this.nextLeaf++]!.items;
-      this.nextItem = 0;
+    if (this.#nextItem === this.#items.length) {
+      if (this.#nextLeaf === this.#leaves.length) return { done: true, value: undefined };
+      this.#items = this.#leaves[this.#nextLeaf++]!.items;
+      this.#nextItem = 0;
     }
-    return { done: false, value: this.read(this.items[this.nextItem++]!) };
+    return { done: false, value: this.#read(this.#items[this.#nextItem++]!) };
   }
 
   [Symbol.iterator](): this {

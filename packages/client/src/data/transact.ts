@@ -104,101 +104,101 @@ export class Run implements Transaction, Footprint {
   hasLostSnapshot = false;
   readonly client: Keyspace;
   readonly readKeys: Uint8Array[] = [];
-  private readonly signal: AbortSignal | undefined;
+  readonly #signal: AbortSignal | undefined;
   /** Settles with the first read, which decides the revision of all others. */
-  private firstRead: Promise<RangeResult> | undefined;
+  #firstRead: Promise<RangeResult> | undefined;
   /** By the key or range that each is about. */
-  private readonly conditions = new Map<string, Comparison>();
-  private readonly writes = new Map<string, Write>();
-  private readonly added: Op[] = [];
+  readonly #conditions = new Map<string, Comparison>();
+  readonly #writes = new Map<string, Write>();
+  readonly #added: Op[] = [];
   /** Those of `putLater`. A value that does not fit fails the run, even if another has replaced it. */
-  private readonly validations: Promise<unknown>[] = [];
+  readonly #validations: Promise<unknown>[] = [];
 
   constructor(client: Keyspace, signal: AbortSignal | undefined) {
     this.client = client;
-    this.signal = signal;
+    this.#signal = signal;
   }
 
   get writtenKeys(): Uint8Array[] {
-    return Array.from(this.writes.values(), ({ key }) => key);
+    return Array.from(this.#writes.values(), ({ key }) => key);
   }
 
   async get(key: Bytes): Promise<KeyValue | null> {
     const range = oneKey(copyBytes(key));
-    const write = this.writes.get(idOf(range.key));
+    const write = this.#writes.get(idOf(range.key));
     if (write !== undefined) return recordOf(write);
-    const [kv = null] = (await this.read(range)).kvs;
-    this.expect(range.key, kv?.modRevision ?? 0);
+    const [kv = null] = (await this.#read(range)).kvs;
+    this.#expect(range.key, kv?.modRevision ?? 0);
     return kv;
   }
 
   async range(selector: KeySelector): Promise<KeyValue[]> {
     const range = copyRange(selector);
-    const written = [...this.writes].filter(([, { key }]) => rangeContains(range, key));
-    const { kvs } = await this.read(range);
-    const { revision } = (await this.firstRead!).header;
+    const written = [...this.#writes].filter(([, { key }]) => rangeContains(range, key));
+    const { kvs } = await this.#read(range);
+    const { revision } = (await this.#firstRead!).header;
     // The condition on the range notices a new key, and those on the keys notice a deletion.
-    this.conditions.set(
+    this.#conditions.set(
       `${idOf(range.key)}-${idOf(range.end)}`,
       compare.modRevision(range, '<', revision + 1),
     );
-    for (const { key, modRevision } of kvs) this.expect(key, modRevision);
+    for (const { key, modRevision } of kvs) this.#expect(key, modRevision);
     const records = new Map<string, KeyValue | null>(kvs.map((kv) => [idOf(kv.key), kv]));
     for (const [id, write] of written) records.set(id, await recordOf(write));
     return [...records.keys()].sort().flatMap((id) => records.get(id) ?? []);
   }
 
   put(key: Bytes, value: Bytes, options: Lifetime = {}): void {
-    this.writeValue(key, copyBytes(value), options);
+    this.#writeValue(key, copyBytes(value), options);
   }
 
   /** Like `put`, for a value that is still being validated. */
   putLater(key: Bytes, value: Promise<Uint8Array>, options: Lifetime): void {
     // The commit reports its failure.
     value.catch(() => {});
-    this.writeValue(key, value, options);
-    this.validations.push(value);
+    this.#writeValue(key, value, options);
+    this.#validations.push(value);
   }
 
   delete(key: Bytes): void {
-    this.write({ key: copyBytes(key), value: null, lifetime: {} });
+    this.#write({ key: copyBytes(key), value: null, lifetime: {} });
   }
 
   /** For a queue. Like `Txn.if`, it adds a condition. If that is false, the function runs again. */
   if(condition: Comparison): void {
-    this.checkIsRunning();
-    this.conditions.set(`added ${this.conditions.size}`, condition);
+    this.#checkIsRunning();
+    this.#conditions.set(`added ${this.#conditions.size}`, condition);
   }
 
   /** For a queue. Like `Txn.append`, it adds an operation, on a key that the function does not use. */
   append(added: Op): void {
-    this.checkIsRunning();
-    this.added.push(added);
+    this.#checkIsRunning();
+    this.#added.push(added);
   }
 
   /** @returns the revision, or null after a conflict. It may be 0 unless `needsRevision` is set. */
   async commit(guard: Comparison | undefined, needsRevision: boolean): Promise<number | null> {
-    await Promise.all(this.validations);
+    await Promise.all(this.#validations);
     // Reads at one revision are serializable as they are.
-    if (this.writes.size + this.added.length === 0 && guard === undefined) {
-      const read = await this.firstRead?.catch(() => {});
+    if (this.#writes.size + this.#added.length === 0 && guard === undefined) {
+      const read = await this.#firstRead?.catch(() => {});
       if (read || !needsRevision) return read?.header.revision ?? 0;
     }
     const { kv, lease } = this.client;
     const leaseByTtl = new Map<number, bigint>();
-    const ops = [...this.added];
-    for (const { key, value, lifetime } of this.writes.values()) {
+    const ops = [...this.#added];
+    for (const { key, value, lifetime } of this.#writes.values()) {
       const { ttlSec, ...options } = lifetime;
       if (ttlSec !== undefined && !leaseByTtl.has(ttlSec))
         leaseByTtl.set(ttlSec, await kv.grantForKeys(key, ttlSec));
       if (ttlSec !== undefined) options.lease = leaseByTtl.get(ttlSec)!;
       ops.push(value === null ? op.delete(key) : op.put(key, await value, options));
     }
-    throwIfAborted(this.signal);
+    throwIfAborted(this.#signal);
     const guards = guard === undefined ? [] : [guard];
     const { succeeded, header } = await kv
       .txn()
-      .if(...this.conditions.values(), ...guards)
+      .if(...this.#conditions.values(), ...guards)
       .do(...ops)
       .commit();
     if (succeeded) return header.revision;
@@ -209,36 +209,37 @@ export class Run implements Transaction, Footprint {
     return null;
   }
 
-  private expect(key: Uint8Array, modRevision: number): void {
+  #expect(key: Uint8Array, modRevision: number): void {
     this.readKeys.push(key);
-    this.conditions.set(idOf(key), compare.modRevision(key, '=', modRevision));
+    this.#conditions.set(idOf(key), compare.modRevision(key, '=', modRevision));
   }
 
-  private writeValue(key: Bytes, value: Write['value'], options: Lifetime): void {
+  #writeValue(key: Bytes, value: Write['value'], options: Lifetime): void {
     checkLifetime(checkOptions(options, LIFETIME_RULES));
     // The lease to keep is that of this run's last write, if there is one.
-    const earlier = options.ignoreLease ? this.writes.get(idOf(key)) : undefined;
-    this.write({ key: copyBytes(key), value, lifetime: earlier?.lifetime ?? { ...options } });
+    const earlier = options.ignoreLease ? this.#writes.get(idOf(key)) : undefined;
+    this.#write({ key: copyBytes(key), value, lifetime: earlier?.lifetime ?? { ...options } });
   }
 
-  private write(write: Write): void {
-    this.checkIsRunning();
-    this.writes.set(idOf(write.key), write);
+  #write(write: Write): void {
+    this.#checkIsRunning();
+    this.#writes.set(idOf(write.key), write);
   }
 
-  private checkIsRunning(): void {
+  #checkIsRunning(): void {
     if (this.isOver)
       throw localError('INVALID_ARGUMENT', 'the function of this transaction has already ended');
   }
 
-  private async read(range: KeyRange): Promise<RangeResult> {
-    const { client, signal } = this;
+  async #read(range: KeyRange): Promise<RangeResult> {
+    const signal = this.#signal;
+    const { client } = this;
     const call = signal === undefined ? {} : { signal };
-    if (this.firstRead === undefined) {
-      this.firstRead = client.kv.range(range, call);
-      return this.firstRead;
+    if (this.#firstRead === undefined) {
+      this.#firstRead = client.kv.range(range, call);
+      return this.#firstRead;
     }
-    const { revision } = (await this.firstRead).header;
+    const { revision } = (await this.#firstRead).header;
     try {
       return await client.kv.range(range, { revision, ...call });
     } catch (error) {

@@ -33,40 +33,39 @@ const claimsOfClient = new WeakMap<object, Claims>();
 
 /** The place of one call of `transact` among the others. */
 export class Turn {
-  private readonly claims: Claims;
-  private readonly keyPrefix: Uint8Array;
-  private readonly clock: Clock;
-  private readonly beganMs: number;
+  readonly #claims: Claims;
+  readonly #keyPrefix: Uint8Array;
+  readonly #clock: Clock;
+  readonly #beganMs: number;
   /** Null until it has lost. */
-  private place: { readonly begins: Promise<unknown>; readonly end: (isOutage: boolean) => void } | null =
-    null;
+  #place: { readonly begins: Promise<unknown>; readonly end: (isOutage: boolean) => void } | null = null;
 
   constructor({ rpc, keyPrefix }: Keyspace) {
-    this.claims = claimsOfClient.getOrInsertComputed(rpc, () => new Map());
-    this.keyPrefix = keyPrefix;
-    this.clock = rpc.clock;
-    this.beganMs = rpc.clock.monotonicMs();
+    this.#claims = claimsOfClient.getOrInsertComputed(rpc, () => new Map());
+    this.#keyPrefix = keyPrefix;
+    this.#clock = rpc.clock;
+    this.#beganMs = rpc.clock.monotonicMs();
   }
 
   /** Whether this run would overtake a transaction that waits. One that has read nothing cannot contend. */
   mustYield(run: Footprint): boolean {
-    if (this.place !== null || this.claims.size === 0 || run.readKeys.length === 0) return false;
-    return this.claimsOn(run.writtenKeys).length > 0;
+    if (this.#place !== null || this.#claims.size === 0 || run.readKeys.length === 0) return false;
+    return this.#claimsOn(run.writtenKeys).length > 0;
   }
 
   /** Call it after each loss. Only the first one counts. */
   claim({ readKeys, writtenKeys }: Footprint): void {
-    if (this.place !== null) return;
-    const { claims } = this;
+    if (this.#place !== null) return;
+    const claims = this.#claims;
     const ended = Promise.withResolvers<boolean>();
-    const maxMs = Math.max(MAX_TURN_MS, MAX_TURN_RUNS * (this.clock.monotonicMs() - this.beganMs));
-    const begins = Promise.all(this.claimsOn(writtenKeys)).then((outages) => {
+    const maxMs = Math.max(MAX_TURN_MS, MAX_TURN_RUNS * (this.#clock.monotonicMs() - this.#beganMs));
+    const begins = Promise.all(this.#claimsOn(writtenKeys)).then((outages) => {
       if (outages.includes(true)) ended.resolve(true);
-      const timer = this.clock.setTimer(maxMs, () => ended.resolve(false));
+      const timer = this.#clock.setTimer(maxMs, () => ended.resolve(false));
       void ended.promise.then(() => timer.cancel());
     });
-    this.place = { begins, end: ended.resolve };
-    for (const id of new Set(readKeys.map((key) => this.idOf(key)))) {
+    this.#place = { begins, end: ended.resolve };
+    for (const id of new Set(readKeys.map((key) => this.#idOf(key)))) {
       const claim = Promise.all([claims.get(id), ended.promise]).then((outages) => {
         if (claims.get(id) === claim) claims.delete(id);
         return outages.includes(true);
@@ -77,7 +76,7 @@ export class Turn {
 
   /** Runs an attempt, after the transactions that are ahead of this one. */
   async take<T>(attempt: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-    const { place } = this;
+    const place = this.#place;
     if (place === null) return attempt();
     await unlessAborted(() => place.begins, signal);
     try {
@@ -89,14 +88,14 @@ export class Turn {
   }
 
   release(): void {
-    this.place?.end(false);
+    this.#place?.end(false);
   }
 
-  private claimsOn(keys: readonly Uint8Array[]): Promise<boolean>[] {
-    return keys.flatMap((key) => this.claims.get(this.idOf(key)) ?? []);
+  #claimsOn(keys: readonly Uint8Array[]): Promise<boolean>[] {
+    return keys.flatMap((key) => this.#claims.get(this.#idOf(key)) ?? []);
   }
 
-  private idOf(key: Uint8Array): string {
-    return idOf(concatBytes(this.keyPrefix, key));
+  #idOf(key: Uint8Array): string {
+    return idOf(concatBytes(this.#keyPrefix, key));
   }
 }

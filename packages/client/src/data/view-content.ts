@@ -58,10 +58,10 @@ export class ViewContent<Value> {
   listing = this.#unlisted;
   /** Each with the function that tells its reader of more. */
   readonly backlogs = new Map<Backlog<Value>, () => void>();
-  private readonly decode: Decode<Value>;
+  readonly #decode: Decode<Value>;
 
   constructor(decode: Decode<Value>) {
-    this.decode = decode;
+    this.#decode = decode;
   }
 
   async toEntry(record: KeyValue): Promise<Entry<Value>> {
@@ -72,7 +72,7 @@ export class ViewContent<Value> {
     const known = this.listing.entries.get(id);
     if (known?.modRevision === modRevision && equalBytes(known.bytes, bytes)) return known;
     try {
-      const { value, isShareable } = frozenCopy(await this.decode(kv));
+      const { value, isShareable } = frozenCopy(await this.#decode(kv));
       return { id, name, value, isShareable, error: null, modRevision, bytes };
     } catch (cause) {
       // A value that is nested too deeply for the copy must not end the view either.

@@ -105,71 +105,71 @@ class LiveView<Value> implements View<Value> {
   }
 
   error: ClientError | null = null;
-  private readonly rpc: RpcClient;
-  private readonly content: ViewContent<Value>;
-  private readonly replica: Replica<Value>;
-  private readonly closing = new AbortController();
+  readonly #rpc: RpcClient;
+  readonly #content: ViewContent<Value>;
+  readonly #replica: Replica<Value>;
+  readonly #closing = new AbortController();
   /** What a read throws once the view has ended. */
-  private refusal: ClientError | null = null;
+  #refusal: ClientError | null = null;
   /** Settles with the last round of `sync` that has been asked for. */
-  private lastRound: Promise<unknown> = Promise.resolve();
+  #lastRound: Promise<unknown> = Promise.resolve();
   /** The round that has not begun. A caller cannot join one that has: its read may miss an earlier write. */
-  private nextRound: Promise<void> | null = null;
+  #nextRound: Promise<void> | null = null;
 
   constructor(client: Keyspace, range: KeyRange, decode: Decode<Value>) {
-    this.rpc = client.rpc;
-    this.content = new ViewContent(decode);
-    this.replica = new Replica(client, range, this.content, this.closing.signal);
+    this.#rpc = client.rpc;
+    this.#content = new ViewContent(decode);
+    this.#replica = new Replica(client, range, this.#content, this.#closing.signal);
   }
 
   get size(): number {
-    return this.readable().entries.size;
+    return this.#readable().entries.size;
   }
 
   get invalid(): InvalidValueError[] {
-    return [...this.readable().invalid.values(({ error }) => error!)];
+    return [...this.#readable().invalid.values(({ error }) => error!)];
   }
 
   get revision(): number {
-    return this.replica.revision;
+    return this.#replica.revision;
   }
 
   get stale(): boolean {
-    return this.refusal !== null || this.replica.isStale;
+    return this.#refusal !== null || this.#replica.isStale;
   }
 
   /** For printing, which neither an invalid value nor the end of the view must fail. */
   get entries(): Record<string, unknown> {
-    const entries = this.refusal ? [] : [...this.content.listing.entries.values()];
+    const entries = this.#refusal ? [] : [...this.#content.listing.entries.values()];
     return Object.fromEntries(entries.map((entry) => [entry.name, entry.error?.message ?? readValue(entry)]));
   }
 
   get(key: Bytes): Value | null {
-    const entry = this.readable().find(key);
+    const entry = this.#readable().find(key);
     if (entry === undefined) return null;
     if (entry.error) throw entry.error;
     return readValue(entry);
   }
 
   has(key: Bytes): boolean {
-    return this.readable().find(key) !== undefined;
+    return this.#readable().find(key) !== undefined;
   }
 
   [Symbol.iterator](): Iterator<[string, Value]> {
-    return this.readable().valid.values(toPair);
+    return this.#readable().valid.values(toPair);
   }
 
   async sync(options: AbortOptions = {}): Promise<void> {
     const { signal } = checkOptions(options, ABORT_RULES);
-    this.readable();
-    if (this.nextRound === null) {
-      this.nextRound = this.lastRound.then(() => this.runRound());
-      this.lastRound = this.nextRound.catch(() => {});
+    this.#readable();
+    if (this.#nextRound === null) {
+      this.#nextRound = this.#lastRound.then(() => this.#runRound());
+      this.#lastRound = this.#nextRound.catch(() => {});
     }
     try {
-      await this.rpc.waitFor(this.nextRound, 'the sync of the view', signal);
+      await this.#rpc.waitFor(this.#nextRound, 'the sync of the view', signal);
     } catch (error) {
-      throw forCaller(this.refusal ?? asClientError(error));
+      throw forCaller(this.#refusal ?? asClientError(error));
     }
   }
 
@@ -177,7 +177,7 @@ class LiveView<Value> implements View<Value> {
    * Not a generator, which would subscribe only at its first `next`, and could not be left while it waits.
    */
   changes(): ReturnType<View<Value>['changes']> {
-    const { backlogs } = this.content;
+    const { backlogs } = this.#content;
     const backlog: Backlog<Value> = new Map();
     const waiting: (() => void)[] = [];
     const wake = (): void => {
@@ -193,13 +193,13 @@ class LiveView<Value> implements View<Value> {
           while (backlog.size > 0) {
             if (ids.length === 0) ids = [...backlog.keys()].reverse();
             const id = ids.pop()!;
-            const [before, now] = [backlog.get(id), this.content.listing.entries.get(id)];
+            const [before, now] = [backlog.get(id), this.#content.listing.entries.get(id)];
             if (!backlog.delete(id) || isSame(before, now)) continue;
             const change = toChange((now ?? before)!.name, now && (now.error ?? { value: readValue(now) }));
             return { value: { ...change, previous: before ? readValue(before) : null } };
           }
           if (this.error) throw this.error;
-          if (this.refusal) break;
+          if (this.#refusal) break;
           await new Promise<void>((resolve) => waiting.push(resolve));
         }
         return { done: true, value: undefined };
@@ -214,9 +214,9 @@ class LiveView<Value> implements View<Value> {
   }
 
   close(): void {
-    this.refusal ??= this.error ?? localError('CLOSED', 'the view is closed');
-    this.closing.abort();
-    for (const wake of this.content.backlogs.values()) wake();
+    this.#refusal ??= this.error ?? localError('CLOSED', 'the view is closed');
+    this.#closing.abort();
+    for (const wake of this.#content.backlogs.values()) wake();
   }
 
   [Symbol.dispose](): void {
@@ -229,21 +229,21 @@ class LiveView<Value> implements View<Value> {
 
   /** @param signal bounds only the first listing */
   async start(signal: AbortSignal | undefined): Promise<void> {
-    await this.replica.list(signal === undefined ? {} : { signal });
-    this.replica.run().catch((error: unknown) => {
-      if (this.refusal === null) this.error = asClientError(error);
+    await this.#replica.list(signal === undefined ? {} : { signal });
+    this.#replica.run().catch((error: unknown) => {
+      if (this.#refusal === null) this.error = asClientError(error);
       this.close();
     });
   }
 
-  private readable(): Listing<Value> {
-    if (this.refusal) throw forCaller(this.refusal);
-    return this.content.listing;
+  #readable(): Listing<Value> {
+    if (this.#refusal) throw forCaller(this.#refusal);
+    return this.#content.listing;
   }
 
-  private runRound(): Promise<void> {
-    this.nextRound = null;
-    return this.replica.catchUp();
+  #runRound(): Promise<void> {
+    this.#nextRound = null;
+    return this.#replica.catchUp();
   }
 }
 

@@ -13,28 +13,28 @@ export class ChannelCall implements Cancellable, UnaryListener {
   goesAlone = false;
   /** What carries it now, and has to hear of its cancellation. */
   carrier: { cancel(call: ChannelCall): void } | null = null;
-  private readonly listener: UnaryListener;
+  readonly #listener: UnaryListener;
 
   constructor(method: Method, request: Uint8Array, head: CallHead, listener: UnaryListener) {
     this.method = method;
     this.request = request;
     this.head = head;
-    this.listener = listener;
+    this.#listener = listener;
   }
 
   cancel(): void {
-    if (this.end()) this.carrier?.cancel(this);
+    if (this.#end()) this.carrier?.cancel(this);
   }
 
   onResponse(response: Uint8Array): void {
-    if (this.end()) this.listener.onResponse(response);
+    if (this.#end()) this.#listener.onResponse(response);
   }
 
   onError(error: ClientError): void {
-    if (this.end()) this.listener.onError(error);
+    if (this.#end()) this.#listener.onError(error);
   }
 
-  private end(): boolean {
+  #end(): boolean {
     if (this.isOver) return false;
     this.isOver = true;
     return true;

@@ -39,151 +39,151 @@ const PIPELINED = new Map(pipeline.methods.map((path, position) => [path, positi
 export const grpcTransport: Transport = (...args) => new GrpcChannel(...args);
 
 class GrpcChannel implements Channel {
-  private readonly connection: GrpcConnection;
+  readonly #connection: GrpcConnection;
   /** The calls to send at the end of this turn, oldest first. */
-  private waiting: ChannelCall[] = [];
-  private readonly maxReceiveBytes: number;
+  #waiting: ChannelCall[] = [];
+  readonly #maxReceiveBytes: number;
   /** False if the limits on messages are too low for several calls in one. */
-  private readonly sharesMessages: boolean;
+  readonly #sharesMessages: boolean;
   /** Those that take calls or soon will: one for each token and value of `requireLeader`. */
-  private pipelines: CallPipeline[] = [];
-  private lacksPipeline = false;
+  #pipelines: CallPipeline[] = [];
+  #lacksPipeline = false;
   /** No pipeline is opened before, in epoch ms. */
-  private pausedUntil = 0;
+  #pausedUntil = 0;
   /** The latest run of calls that found no pipeline. */
-  private readonly run = { calls: 0, lastAt: 0 };
-  private maxMergedGets: number = limits.maxTxnOps;
-  private isClosed = false;
+  readonly #run = { calls: 0, lastAt: 0 };
+  #maxMergedGets: number = limits.maxTxnOps;
+  #isClosed = false;
 
   constructor(endpoint: string, settings: Settings, onStateChange: () => void) {
     const limitOf = (bytes: number): number => (bytes === -1 ? Number.POSITIVE_INFINITY : bytes);
-    this.maxReceiveBytes = limitOf(settings.maxReceiveBytes);
-    this.sharesMessages =
-      Math.min(this.maxReceiveBytes, limitOf(settings.maxSendBytes)) >= pipeline.maxMessageBytes;
-    this.connection = new GrpcConnection(endpoint, settings, () => {
+    this.#maxReceiveBytes = limitOf(settings.maxReceiveBytes);
+    this.#sharesMessages =
+      Math.min(this.#maxReceiveBytes, limitOf(settings.maxSendBytes)) >= pipeline.maxMessageBytes;
+    this.#connection = new GrpcConnection(endpoint, settings, () => {
       // The next connection may reach another server, or a newer one.
-      if (this.state !== 'connected') this.pausedUntil = 0;
+      if (this.state !== 'connected') this.#pausedUntil = 0;
       onStateChange();
     });
   }
 
   get state(): ChannelState {
-    return this.connection.state;
+    return this.#connection.state;
   }
 
   get failure(): string {
-    return this.connection.failure;
+    return this.#connection.failure;
   }
 
   connect(): void {
-    this.connection.connect();
+    this.#connection.connect();
   }
 
   unary(method: Method, request: Uint8Array, head: CallHead, listener: UnaryListener): Cancellable {
     const call = new ChannelCall(method, request, head, listener);
-    this.enqueue(call);
+    this.#enqueue(call);
     return call;
   }
 
   stream(method: Method, head: CallHead, listener: StreamListener): ChannelStream {
-    return this.connection.stream(method, head, listener);
+    return this.#connection.stream(method, head, listener);
   }
 
   close(): void {
-    this.isClosed = true;
-    for (const open of this.pipelines) open.close('spent');
-    this.connection.close();
+    this.#isClosed = true;
+    for (const open of this.#pipelines) open.close('spent');
+    this.#connection.close();
   }
 
-  private enqueue(call: ChannelCall): void {
-    if (this.waiting.push(call) === 1) setImmediate(this.flush);
+  #enqueue(call: ChannelCall): void {
+    if (this.#waiting.push(call) === 1) setImmediate(this.#flush);
   }
 
-  private readonly flush = (): void => {
-    const calls = this.waiting;
-    this.waiting = [];
+  readonly #flush = (): void => {
+    const calls = this.#waiting;
+    this.#waiting = [];
     const now = Date.now();
     const single: ChannelCall[] = [];
     const gets = new Map<string, ChannelCall[]>();
     for (const call of calls) {
       if (call.isOver) continue;
-      const isSmall = this.sharesMessages && call.request.length <= pipeline.maxPayloadBytes;
+      const isSmall = this.#sharesMessages && call.request.length <= pipeline.maxPayloadBytes;
       const isPlain = isSmall && call.head.traceparent === undefined;
       const method = isPlain ? PIPELINED.get(call.method.path) : undefined;
       const range =
         method !== undefined && call.method.path === RANGE ? RangeRequest.decode(call.request) : undefined;
       const mayShare = method !== undefined && !range?.rangeEnd.length;
-      const open = mayShare ? this.pipelineFor(call.head, now) : undefined;
+      const open = mayShare ? this.#pipelineFor(call.head, now) : undefined;
       if (open) open.add(call, method!, now);
-      else if (this.lacksPipeline && range && isMergeable(range) && !call.goesAlone) {
+      else if (this.#lacksPipeline && range && isMergeable(range) && !call.goesAlone) {
         const kind = `${range.serializable} ${call.head.requireLeader} ${call.head.token}`;
         gets.getOrInsertComputed(kind, () => []).push(call);
       } else single.push(call);
     }
-    for (const open of this.pipelines) open.flush();
-    for (const alike of gets.values()) single.unshift(...this.merge(alike));
-    for (const call of single.splice(STREAMS_PER_TURN)) this.enqueue(call);
-    for (const call of single) this.sendAlone(call);
+    for (const open of this.#pipelines) open.flush();
+    for (const alike of gets.values()) single.unshift(...this.#merge(alike));
+    for (const call of single.splice(STREAMS_PER_TURN)) this.#enqueue(call);
+    for (const call of single) this.#sendAlone(call);
   };
 
   /** The open pipeline for such calls, if there is one. Otherwise it may open one for later calls. */
-  private pipelineFor(head: CallHead, now: number): CallPipeline | undefined {
-    for (const known of this.pipelines) {
+  #pipelineFor(head: CallHead, now: number): CallPipeline | undefined {
+    for (const known of this.#pipelines) {
       if (known.head.token !== head.token || known.head.requireLeader !== head.requireLeader) continue;
       known.isWanted = true;
       if (!known.isOpen) return undefined;
-      this.lacksPipeline = false;
+      this.#lacksPipeline = false;
       return known;
     }
-    const { run } = this;
+    const run = this.#run;
     run.calls = now - run.lastAt > BUSY.gapMs ? 1 : run.calls + 1;
     run.lastAt = now;
-    if (run.calls >= BUSY.calls && now >= this.pausedUntil && !this.isClosed) this.openPipeline(head);
+    if (run.calls >= BUSY.calls && now >= this.#pausedUntil && !this.#isClosed) this.#openPipeline(head);
     return undefined;
   }
 
-  private openPipeline(head: CallHead): void {
+  #openPipeline(head: CallHead): void {
     const onEnd = (end: PipelineEnd): void => {
-      this.pausedUntil = Math.max(this.pausedUntil, Date.now() + PAUSE_MS[end]);
-      this.lacksPipeline ||= end === 'unsupported';
+      this.#pausedUntil = Math.max(this.#pausedUntil, Date.now() + PAUSE_MS[end]);
+      this.#lacksPipeline ||= end === 'unsupported';
     };
     try {
-      const opened: CallPipeline = new CallPipeline(this.connection, head, this.maxReceiveBytes, (end) => {
-        this.pipelines = this.pipelines.filter((other) => other !== opened);
+      const opened: CallPipeline = new CallPipeline(this.#connection, head, this.#maxReceiveBytes, (end) => {
+        this.#pipelines = this.#pipelines.filter((other) => other !== opened);
         onEnd(end);
       });
-      this.pipelines.push(opened);
+      this.#pipelines.push(opened);
     } catch {
       // The calls fail for the same reason in `sendAlone`, and report it.
       onEnd('unavailable');
     }
   }
 
-  private *merge(gets: ChannelCall[]): Generator<ChannelCall> {
+  *#merge(gets: ChannelCall[]): Generator<ChannelCall> {
     while (gets.length > 0) {
-      const some = gets.splice(0, this.maxMergedGets);
-      yield some.length === 1 ? some[0]! : new MergedGets(some, this.sendSingly).call;
+      const some = gets.splice(0, this.#maxMergedGets);
+      yield some.length === 1 ? some[0]! : new MergedGets(some, this.#sendSingly).call;
     }
   }
 
-  private readonly sendSingly = (gets: readonly ChannelCall[], error: ClientError | null): void => {
+  readonly #sendSingly = (gets: readonly ChannelCall[], error: ClientError | null): void => {
     const wereTooMany = error?.code === 'TOO_MANY_OPERATIONS';
-    if (wereTooMany) this.maxMergedGets = Math.min(this.maxMergedGets, gets.length >> 1);
+    if (wereTooMany) this.#maxMergedGets = Math.min(this.#maxMergedGets, gets.length >> 1);
     for (const get of gets) {
       get.carrier = null;
       get.goesAlone = !wereTooMany;
-      this.enqueue(get);
+      this.#enqueue(get);
     }
   };
 
-  private sendAlone(call: ChannelCall): void {
+  #sendAlone(call: ChannelCall): void {
     if (call.isOver) return;
-    if (this.isClosed) {
-      call.onError(connectionFailed([{ endpoint: this.connection.name, reason: 'no longer an endpoint' }]));
+    if (this.#isClosed) {
+      call.onError(connectionFailed([{ endpoint: this.#connection.name, reason: 'no longer an endpoint' }]));
       return;
     }
     try {
-      call.carrier = this.connection.unary(call.method, call.request, call.head, call);
+      call.carrier = this.#connection.unary(call.method, call.request, call.head, call);
     } catch (error) {
       // grpc-js refuses a token with characters that no header can have.
       call.onError(localError('INVALID_ARGUMENT', asClientError(error).message, error));

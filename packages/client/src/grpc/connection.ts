@@ -99,19 +99,19 @@ function oneLine(text: string): string {
 
 export class GrpcConnection implements Channel {
   readonly name: string;
-  private readonly client: Client;
-  private readonly maxSendBytes: number;
-  private readonly dials = new DialGuard();
-  private readonly handshakes: HandshakeGuard;
-  private closed = false;
+  readonly #client: Client;
+  readonly #maxSendBytes: number;
+  readonly #dials = new DialGuard();
+  readonly #handshakes: HandshakeGuard;
+  #closed = false;
 
   constructor(name: string, settings: Settings, onStateChange: () => void) {
     this.name = name;
-    this.maxSendBytes = settings.maxSendBytes;
+    this.#maxSendBytes = settings.maxSendBytes;
     const { kind, place, secure } = parseAddress(name, settings.tls !== undefined);
     const target = `${kind === 'unix' ? 'unix' : 'dns'}:${place}`;
     const options: ChannelOptions = {
-      ...this.dials.channelOptions(),
+      ...this.#dials.channelOptions(),
       'grpc.use_local_subchannel_pool': 1,
       'grpc.enable_http_proxy': Number(mayUseProxy(target)),
       // The default is 30 s, which a lease may not survive when its member returns under a new address.
@@ -131,18 +131,18 @@ export class GrpcConnection implements Channel {
     }
     const address = secure ? expectedAddress(target, settings.tls?.serverName) : null;
     if (address !== null) options['grpc.ssl_target_name_override'] = NO_SERVER_NAME;
-    this.handshakes = new HandshakeGuard(channelCredentials(secure, settings.tls, address), this.dials);
-    this.client = new Client(target.replace(/^dns(?=:)/, GUARDED_SCHEME), this.handshakes, options);
-    this.watchState(onStateChange);
+    this.#handshakes = new HandshakeGuard(channelCredentials(secure, settings.tls, address), this.#dials);
+    this.#client = new Client(target.replace(/^dns(?=:)/, GUARDED_SCHEME), this.#handshakes, options);
+    this.#watchState(onStateChange);
   }
 
   get state(): ChannelState {
-    return STATES[this.client.getChannel().getConnectivityState(false)];
+    return STATES[this.#client.getChannel().getConnectivityState(false)];
   }
 
   /** It asks the picker that grpc-js would fail a call with. */
   get failure(): string {
-    const { internalChannel } = this.client.getChannel() as {
+    const { internalChannel } = this.#client.getChannel() as {
       internalChannel?: { doPick?(metadata: Metadata, info: object): experimental.PickResult };
     };
     return oneLine(internalChannel?.doPick?.(new Metadata(), {}).status?.details ?? '');
@@ -150,12 +150,12 @@ export class GrpcConnection implements Channel {
 
   connect(): void {
     // grpc-js would start connecting even after its channel has been closed, and then never stop.
-    this.client.getChannel().getConnectivityState(!this.closed);
+    this.#client.getChannel().getConnectivityState(!this.#closed);
   }
 
   unary(method: Method, request: Uint8Array, head: CallHead, listener: UnaryListener): Cancellable {
     let isCancelled = false;
-    const call = this.client.makeUnaryRequest(
+    const call = this.#client.makeUnaryRequest(
       method.path,
       toBuffer,
       asIs,
@@ -164,7 +164,7 @@ export class GrpcConnection implements Channel {
       optionsOf(head),
       (error, response) => {
         if (isCancelled) return;
-        if (error) listener.onError(this.errorOf(error, call, head));
+        if (error) listener.onError(this.#errorOf(error, call, head));
         else listener.onResponse(response ?? EMPTY_BYTES);
       },
     );
@@ -183,14 +183,14 @@ export class GrpcConnection implements Channel {
     listener: StreamListener,
     batches: boolean = method.requestStream,
   ): ChannelStream {
-    const call = this.client.makeBidiStreamRequest(
+    const call = this.#client.makeBidiStreamRequest(
       method.path,
       asIs,
       asIs,
       metadataOf(head),
       optionsOf(head),
     );
-    const write = batches ? batchWriter(call, this.maxSendBytes) : (bytes: Buffer) => call.write(bytes);
+    const write = batches ? batchWriter(call, this.#maxSendBytes) : (bytes: Buffer) => call.write(bytes);
     let isOpen = true;
     const end = (error: ClientError | null): void => {
       if (!isOpen) return;
@@ -199,7 +199,7 @@ export class GrpcConnection implements Channel {
     };
     call.on('data', (bytes: Buffer) => isOpen && listener.onMessage(bytes));
     // Cancelling emits an error too, which would be thrown without a listener.
-    call.on('error', (error: Error) => isOpen && end(this.errorOf(error, call, head)));
+    call.on('error', (error: Error) => isOpen && end(this.#errorOf(error, call, head)));
     call.on('end', () => end(null));
     return {
       send: (request) => void write(toBuffer(request)),
@@ -213,28 +213,28 @@ export class GrpcConnection implements Channel {
     };
   }
 
-  private errorOf(error: Error, call: Pick<Call, 'getAuthContext'>, { deadline }: CallHead): ClientError {
+  #errorOf(error: Error, call: Pick<Call, 'getAuthContext'>, { deadline }: CallHead): ClientError {
     if (!isServiceError(error)) return localError('CONNECTION_LOST', error.message, error);
     // grpc-js would keep the connection, and fail every further call on it.
-    if (isOutOfStreams(error)) this.handshakes.disconnect();
+    if (isOutOfStreams(error)) this.#handshakes.disconnect();
     return fromFailedCall(error, call, this.name, deadline);
   }
 
-  private watchState(onStateChange: () => void): void {
-    const channel = this.client.getChannel();
+  #watchState(onStateChange: () => void): void {
+    const channel = this.#client.getChannel();
     channel.watchConnectivityState(channel.getConnectivityState(false), Number.POSITIVE_INFINITY, () => {
-      if (this.closed) return;
-      this.watchState(onStateChange);
+      if (this.#closed) return;
+      this.#watchState(onStateChange);
       // grpc-js is in the middle of the change, and not yet ready for calls.
       queueMicrotask(onStateChange);
     });
   }
 
   close(): void {
-    this.closed = true;
-    this.client.close();
-    this.dials.abort();
-    this.handshakes.close();
+    this.#closed = true;
+    this.#client.close();
+    this.#dials.abort();
+    this.#handshakes.close();
   }
 }
 

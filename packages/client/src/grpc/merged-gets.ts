@@ -16,6 +16,8 @@ import type { ClientError } from '../base/errors.ts';
 import type { UnaryListener } from '../rpc/transport.ts';
 import { ChannelCall } from './channel-call.ts';
 
+type SendSingly = (gets: readonly ChannelCall[], error: ClientError | null) => void;
+
 const { Txn } = services['etcdserverpb.KV'];
 /** The tags of `header` in every response, of `TxnResponse.responses`, and of `ResponseOp.response_range`. */
 const HEADER = 0x0a;
@@ -32,15 +34,15 @@ export function isMergeable({ key, rangeEnd, revision }: RangeRequest): boolean 
 export class MergedGets implements UnaryListener {
   /** The transaction, which the caller sends. */
   readonly call: ChannelCall;
-  private readonly gets: readonly ChannelCall[];
-  private readonly sendSingly: (gets: readonly ChannelCall[], error: ClientError | null) => void;
-  private wantedCount: number;
+  readonly #gets: readonly ChannelCall[];
+  readonly #sendSingly: SendSingly;
+  #wantedCount: number;
 
   /** @param gets have the same token, and the same `requireLeader` and `serializable` */
-  constructor(gets: readonly ChannelCall[], sendSingly: MergedGets['sendSingly']) {
-    this.gets = gets;
-    this.sendSingly = sendSingly;
-    this.wantedCount = gets.length;
+  constructor(gets: readonly ChannelCall[], sendSingly: SendSingly) {
+    this.#gets = gets;
+    this.#sendSingly = sendSingly;
+    this.#wantedCount = gets.length;
     for (const get of gets) get.carrier = this;
     const request = TxnRequest.encode({ success: gets.map((get) => ({ requestRange: get.request })) });
     const deadline = Math.max(...gets.map(({ head }) => head.deadline));
@@ -48,20 +50,20 @@ export class MergedGets implements UnaryListener {
   }
 
   cancel(): void {
-    if (--this.wantedCount === 0) this.call.cancel();
+    if (--this.#wantedCount === 0) this.call.cancel();
   }
 
   onResponse(bytes: Uint8Array): void {
     const responses = splitResponse(bytes);
-    if (responses?.length !== this.gets.length) this.sendSingly(this.gets, null);
-    else for (const [i, get] of this.gets.entries()) get.onResponse(responses[i]!);
+    if (responses?.length !== this.#gets.length) this.#sendSingly(this.#gets, null);
+    else for (const [i, get] of this.#gets.entries()) get.onResponse(responses[i]!);
   }
 
   onError(error: ClientError): void {
     const wouldFailAlone = error.status === 'UNAVAILABLE' || error.status === 'DEADLINE_EXCEEDED';
     // A learner serves gets but no transactions, and etcd 3.5 says so with the status UNAVAILABLE.
-    if (!wouldFailAlone || error.code === 'NOT_SUPPORTED_FOR_LEARNER') this.sendSingly(this.gets, error);
-    else for (const get of this.gets) get.onError(error);
+    if (!wouldFailAlone || error.code === 'NOT_SUPPORTED_FOR_LEARNER') this.#sendSingly(this.#gets, error);
+    else for (const get of this.#gets) get.onError(error);
   }
 }
 

@@ -24,29 +24,29 @@ import { type Usage, type UsageOptions, usage } from './usage.ts';
  * error for which `isUnsupported` is true.
  */
 export class Inspect {
-  private readonly client: RootKeyspace;
+  readonly #client: RootKeyspace;
 
   /** @internal */
   constructor(client: RootKeyspace) {
-    this.client = client;
+    this.#client = client;
   }
 
   /** The keys and folders directly under `prefix`, in key order. The keys within a folder are not read. */
   children(prefix: Bytes, options: ChildrenOptions = {}): AsyncGenerator<Child, void, void> {
-    return children(this.client, copyBytes(prefix), options);
+    return children(this.#client, copyBytes(prefix), options);
   }
 
   /** The latest versions of a key, also of a deleted one, with the time and the author of each. */
   async history(key: Bytes, options: HistoryOptions = {}): Promise<History> {
-    return await history(this.client, copyBytes(key), options);
+    return await history(this.#client, copyBytes(key), options);
   }
 
   /** All versions that the store still has of a key, or of the keys of a range, oldest first. */
   versions(selector: KeySelector, options: VersionsOptions = {}): AsyncGenerator<KeyVersion, void, void> {
     const range = copyRange(selector);
     return range.end.length === 0
-      ? versions(this.client, range.key, options)
-      : versionsOfRange(this.client, range, options);
+      ? versions(this.#client, range.key, options)
+      : versionsOfRange(this.#client, range, options);
   }
 
   /**
@@ -56,12 +56,12 @@ export class Inspect {
   async revisionAt(time: Date, options: CallOptions = {}): Promise<number> {
     const timeMs = time.getTime();
     if (Number.isNaN(timeMs)) throw localError('INVALID_ARGUMENT', 'the time is an invalid date');
-    return toCount((await this.client.call(QUORATE.RevisionAt, { timeMs }, 'read', options)).revision);
+    return toCount((await this.#client.call(QUORATE.RevisionAt, { timeMs }, 'read', options)).revision);
   }
 
   /** What the keys under `prefix` take up: by child, by writer, and the largest keys. */
   async usage(prefix: Bytes, options: UsageOptions = {}): Promise<Usage> {
-    return await usage(this.client, copyBytes(prefix), options);
+    return await usage(this.#client, copyBytes(prefix), options);
   }
 
   /**
@@ -69,11 +69,11 @@ export class Inspect {
    * so call again with `from: next` until `next` is null.
    */
   async search(selector: KeySelector, text: string, options: SearchOptions = {}): Promise<SearchResult> {
-    return await search(this.client, copyRange(selector), text, options);
+    return await search(this.#client, copyRange(selector), text, options);
   }
 
   /** Counts the calls of all members for a while: by user, client, method, prefix and key. Needs root. */
   top(options: TopOptions = {}): Promise<Top> {
-    return top(this.client, options);
+    return top(this.#client, options);
   }
 }

@@ -76,10 +76,10 @@ export class KeyPrefix {
       callClock: inner.callClock,
       unary: async (method, request, kind, options) => {
         let full: unknown = request;
-        if (method.path === KV.Txn.path) full = this.txn(full as TxnRequest);
-        else if ('key' in request) full = this.request(request as Request);
+        if (method.path === KV.Txn.path) full = this.#txn(full as TxnRequest);
+        else if ('key' in request) full = this.#request(request as Request);
         const response = await inner.unary(method, full as typeof request, kind, options);
-        this.stripResponse(response as Response);
+        this.#stripResponse(response as Response);
         return response;
       },
     };
@@ -110,7 +110,7 @@ export class KeyPrefix {
     };
   }
 
-  private request<T extends Request>(request: T): T {
+  #request<T extends Request>(request: T): T {
     const { key, end } = this.range({
       key: request.key ?? EMPTY_BYTES,
       end: request.rangeEnd ?? EMPTY_BYTES,
@@ -118,25 +118,25 @@ export class KeyPrefix {
     return { ...request, key, rangeEnd: end };
   }
 
-  private txn({ compare, success, failure }: TxnRequest): TxnRequest {
+  #txn({ compare, success, failure }: TxnRequest): TxnRequest {
     const toOp = (op: RequestOp): RequestOp => ({
-      requestRange: op.requestRange && this.request(op.requestRange),
-      requestPut: op.requestPut && this.request(op.requestPut),
-      requestDeleteRange: op.requestDeleteRange && this.request(op.requestDeleteRange),
-      requestTxn: op.requestTxn && this.txn(op.requestTxn),
+      requestRange: op.requestRange && this.#request(op.requestRange),
+      requestPut: op.requestPut && this.#request(op.requestPut),
+      requestDeleteRange: op.requestDeleteRange && this.#request(op.requestDeleteRange),
+      requestTxn: op.requestTxn && this.#txn(op.requestTxn),
     });
     return {
-      compare: compare.map((each) => (ABSOLUTE in each ? each : this.request(each))),
+      compare: compare.map((each) => (ABSOLUTE in each ? each : this.#request(each))),
       success: success.map((each) => (ABSOLUTE in each ? each : toOp(each))),
       failure: failure.map(toOp),
     };
   }
 
   /** A response belongs to its call alone, so it is changed in place. */
-  private stripResponse({ kvs, prevKvs, prevKv, responses = [] }: Response): void {
+  #stripResponse({ kvs, prevKvs, prevKv, responses = [] }: Response): void {
     for (const kv of kvs ?? prevKvs ?? (prevKv ? [prevKv] : [])) kv.key = this.strip(kv.key);
     for (const op of responses)
-      this.stripResponse(
+      this.#stripResponse(
         op.responseRange ?? op.responsePut ?? op.responseDeleteRange ?? op.responseTxn ?? {},
       );
   }

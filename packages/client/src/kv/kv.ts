@@ -122,7 +122,7 @@ export class Kv {
     options: PutOptions & TtlOptions & CallOptions = {},
   ): Promise<PutResult> {
     const { ttlSec } = checkOptions(options, RULES.put);
-    if (ttlSec !== undefined) return this.putWithTtl(copyBytes(key), copyBytes(value), ttlSec, options);
+    if (ttlSec !== undefined) return this.#putWithTtl(copyBytes(key), copyBytes(value), ttlSec, options);
     return toPutResult(await this.rpc.unary(KV.Put, putRequest(key, value, options), 'write', options));
   }
 
@@ -130,7 +130,7 @@ export class Kv {
    * If the put fails, its lease is left to expire: a revocation would delete a key that was written after
    * all.
    */
-  private async putWithTtl(
+  async #putWithTtl(
     key: Uint8Array,
     value: Uint8Array,
     ttlSec: number,
@@ -149,7 +149,7 @@ export class Kv {
       ? await callRun(this.rpc, { key, put: { value, ttlSec: wireTtl(ttlSec) } }, options)
       : null;
     if (response !== null) return { header: toHeader(response.header), previous: null };
-    const lease = isPlain ? await this.grant(ttlSec, rest()) : await this.grantForKeys(key, ttlSec, options);
+    const lease = isPlain ? await this.#grant(ttlSec, rest()) : await this.grantForKeys(key, ttlSec, options);
     return this.put(key, value, { ...rest(), ttlSec: undefined, lease });
   }
 
@@ -163,10 +163,10 @@ export class Kv {
       { key: toBytes(key), grant: { ttlSec: wireTtl(ttlSec) } },
       options,
     );
-    return response?.lease ?? this.grant(ttlSec, options);
+    return response?.lease ?? this.#grant(ttlSec, options);
   }
 
-  private async grant(ttlSec: number, options: CallOptions): Promise<bigint> {
+  async #grant(ttlSec: number, options: CallOptions): Promise<bigint> {
     return (await this.rpc.unary(LEASE.LeaseGrant, { TTL: wireTtl(ttlSec) }, 'write', options)).ID;
   }
 

@@ -150,32 +150,32 @@ export interface TypedTxn<
 
 /** A transaction that is being built. `kv.txn()` starts one. */
 export class Txn {
-  private readonly send: (txn: Txn, options: CallOptions) => Promise<TxnResult>;
-  private readonly comparisons: Comparison[] = [];
-  private readonly success: Op[] = [];
-  private readonly failure: Op[] = [];
+  readonly #send: (txn: Txn, options: CallOptions) => Promise<TxnResult>;
+  readonly #comparisons: Comparison[] = [];
+  readonly #success: Op[] = [];
+  readonly #failure: Op[] = [];
   readonly #appended: Op[] = [];
 
   /** @internal */
   constructor(send: (txn: Txn, options: CallOptions) => Promise<TxnResult>) {
-    this.send = send;
+    this.#send = send;
   }
 
   /** Adds conditions; all must hold. With none at all the `do` branch runs. */
   if(...comparisons: readonly Comparison[]): TypedTxn<[], [], true> & Txn {
-    this.comparisons.push(...comparisons.map(checkComparison));
+    this.#comparisons.push(...comparisons.map(checkComparison));
     return this as never;
   }
 
   /** What to do when they hold. (Not `then`: `await` would take the builder for a promise.) */
   do<Ops extends readonly Op[]>(...ops: Ops): TypedTxn<Ops, [], false> & Txn {
-    this.success.push(...ops.map(checkOp));
+    this.#success.push(...ops.map(checkOp));
     return this as never;
   }
 
   /** What to do when one of them does not. */
   else<Ops extends readonly Op[]>(...ops: Ops): TypedTxn<[], Ops, true> & Txn {
-    this.failure.push(...ops.map(checkOp));
+    this.#failure.push(...ops.map(checkOp));
     return this as never;
   }
 
@@ -186,19 +186,19 @@ export class Txn {
 
   /** @internal */
   request(): wire.Init<wire.TxnRequest> {
-    const success = this.#appended.length === 0 ? this.success : [...this.success, ...this.#appended];
-    return { compare: this.comparisons, success, failure: this.failure };
+    const success = this.#appended.length === 0 ? this.#success : [...this.#success, ...this.#appended];
+    return { compare: this.#comparisons, success, failure: this.#failure };
   }
 
   /** @internal Whether the transaction has no writes and is therefore safe to retry. */
   get readOnly(): boolean {
-    return [...this.success, ...this.#appended, ...this.failure].every(
+    return [...this.#success, ...this.#appended, ...this.#failure].every(
       (one) => one.requestRange !== undefined,
     );
   }
 
   /** Sends it. All of its operations take effect at one revision, or none does. */
   commit(options: CallOptions = {}): Promise<TxnResult> {
-    return this.send(this, options);
+    return this.#send(this, options);
   }
 }

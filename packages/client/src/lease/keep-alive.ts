@@ -65,31 +65,31 @@ export class KeepAliveState implements KeepAlive {
   nextSendMs = 0;
   deadlineMs: number;
 
-  private readonly hub: KeepAliveHub;
-  private readonly kept: Disposable | undefined;
-  private readonly settleLost: { resolve: () => void; reject: (error: Error) => void };
-  private readonly signal: AbortSignal | undefined;
+  readonly #hub: KeepAliveHub;
+  readonly #kept: Disposable | undefined;
+  readonly #settleLost: { resolve: () => void; reject: (error: Error) => void };
+  readonly #signal: AbortSignal | undefined;
   /** Only the latest renewal is buffered for the reader. */
-  private newest: Renewal | null = null;
-  private end: { error: ClientError | null } | null = null;
-  private readonly waitingReaders: (() => void)[] = [];
+  #newest: Renewal | null = null;
+  #end: { error: ClientError | null } | null = null;
+  readonly #waitingReaders: (() => void)[] = [];
 
   constructor(id: bigint, hub: KeepAliveHub, deadlineMs: number, signal: AbortSignal | undefined) {
     this.id = id;
-    this.hub = hub;
-    this.kept = hub.clock.keep?.(id);
+    this.#hub = hub;
+    this.#kept = hub.clock.keep?.(id);
     this.deadlineMs = deadlineMs;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     promise.catch(() => {});
     this.lost = promise;
-    this.settleLost = { resolve, reject };
-    this.signal = signal;
-    signal?.addEventListener('abort', this.onAbort, { once: true });
-    if (signal?.aborted) soon(this.onAbort);
+    this.#settleLost = { resolve, reject };
+    this.#signal = signal;
+    signal?.addEventListener('abort', this.#onAbort, { once: true });
+    if (signal?.aborted) soon(this.#onAbort);
   }
 
   get ended(): boolean {
-    return this.end !== null;
+    return this.#end !== null;
   }
 
   stop(): void {
@@ -102,13 +102,13 @@ export class KeepAliveState implements KeepAlive {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Renewal, void, void> {
     for (;;) {
-      const renewal = this.newest;
-      this.newest = null;
+      const renewal = this.#newest;
+      this.#newest = null;
       if (renewal) yield renewal;
-      else if (this.end) {
-        if (this.end.error) throw forCaller(this.end.error);
+      else if (this.#end) {
+        if (this.#end.error) throw forCaller(this.#end.error);
         return;
-      } else await new Promise<void>((resolve) => this.waitingReaders.push(resolve));
+      } else await new Promise<void>((resolve) => this.#waitingReaders.push(resolve));
     }
   }
 
@@ -121,257 +121,257 @@ export class KeepAliveState implements KeepAlive {
     }
     this.nextSendMs = sentMs + (ttlSec * 1000) / 3;
     this.deadlineMs = sentMs + ttlSec * 1000;
-    this.newest = { header: toHeader(response.header), ttlSec };
-    this.notify();
+    this.#newest = { header: toHeader(response.header), ttlSec };
+    this.#notify();
   }
 
   finish(error: ClientError | null): void {
-    if (this.end) return;
-    this.end = { error };
-    this.signal?.removeEventListener('abort', this.onAbort);
-    this.kept?.[Symbol.dispose]();
-    this.hub.remove(this);
-    if (error) this.settleLost.reject(error);
-    else this.settleLost.resolve();
-    this.notify();
+    if (this.#end) return;
+    this.#end = { error };
+    this.#signal?.removeEventListener('abort', this.#onAbort);
+    this.#kept?.[Symbol.dispose]();
+    this.#hub.remove(this);
+    if (error) this.#settleLost.reject(error);
+    else this.#settleLost.resolve();
+    this.#notify();
   }
 
-  private readonly onAbort = (): void => {
-    this.finish(localError('CANCELLED', 'the keep-alive was cancelled', this.signal?.reason));
+  readonly #onAbort = (): void => {
+    this.finish(localError('CANCELLED', 'the keep-alive was cancelled', this.#signal?.reason));
   };
 
-  private notify(): void {
-    for (const wake of this.waitingReaders.splice(0)) wake();
+  #notify(): void {
+    for (const wake of this.#waitingReaders.splice(0)) wake();
   }
 }
 
 export class KeepAliveHub {
   readonly clock: UpkeepClock;
-  private readonly rpc: RpcClient;
-  private readonly requireLeader: boolean;
-  private readonly leases = new Set<KeepAliveState>();
-  private stream: Stream | null = null;
-  private opening = false;
+  readonly #rpc: RpcClient;
+  readonly #requireLeader: boolean;
+  readonly #leases = new Set<KeepAliveState>();
+  #stream: Stream | null = null;
+  #opening = false;
   /** Leases with an unanswered request on the current stream, and when it was sent; oldest first. */
-  private readonly inFlight = new Map<KeepAliveState, number>();
+  readonly #inFlight = new Map<KeepAliveState, number>();
   /** When the stream counts as silent, unless another response comes. */
-  private silentFromMs = 0;
+  #silentFromMs = 0;
   /** Leases of which one caused PERMISSION_DENIED. While there are any, requests are sent one at a time. */
-  private readonly suspects = new Set<KeepAliveState>();
+  readonly #suspects = new Set<KeepAliveState>();
   /** Tokens rejected since the last response. */
-  private rejectedTokens = 0;
+  #rejectedTokens = 0;
   /** The last failure since the last response. */
-  private lastFailure: ClientError | undefined;
-  private timer: Timer | undefined;
-  private wakeMs = Number.POSITIVE_INFINITY;
+  #lastFailure: ClientError | undefined;
+  #timer: Timer | undefined;
+  #wakeMs = Number.POSITIVE_INFINITY;
 
   constructor(rpc: RpcClient, requireLeader: boolean) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
     this.clock = upkeepOf(rpc.clock);
-    this.requireLeader = requireLeader;
-    rpc.closed.addEventListener('abort', () => this.failAll(localError('CLOSED', 'the client is closed')), {
+    this.#requireLeader = requireLeader;
+    rpc.closed.addEventListener('abort', () => this.#failAll(localError('CLOSED', 'the client is closed')), {
       once: true,
     });
   }
 
   add(lease: KeepAliveState): void {
-    if (this.leases.size === 0) this.lastFailure = undefined;
-    this.leases.add(lease);
-    if (this.rpc.closed.aborted) {
-      this.failAll(localError('CLOSED', 'the client is closed'));
+    if (this.#leases.size === 0) this.#lastFailure = undefined;
+    this.#leases.add(lease);
+    if (this.#rpc.closed.aborted) {
+      this.#failAll(localError('CLOSED', 'the client is closed'));
       return;
     }
-    if (!this.stream) void this.open();
-    this.wakeAt(this.tend(lease, this.clock.monotonicMs()));
+    if (!this.#stream) void this.#open();
+    this.#wakeAt(this.#tend(lease, this.clock.monotonicMs()));
   }
 
   remove(lease: KeepAliveState): void {
-    this.leases.delete(lease);
+    this.#leases.delete(lease);
     // The other leases may have waited for it.
-    if (this.suspects.delete(lease)) this.wakeAt(0);
-    if (this.leases.size > 0) return;
-    this.stopTimer();
-    if (this.stream) this.drop(this.stream);
+    if (this.#suspects.delete(lease)) this.#wakeAt(0);
+    if (this.#leases.size > 0) return;
+    this.#stopTimer();
+    if (this.#stream) this.#drop(this.#stream);
   }
 
   /** Sends due renewals, fails expired leases, and sets the timer for the next of either. */
-  private run(): void {
-    this.stopTimer();
+  #run(): void {
+    this.#stopTimer();
     const now = this.clock.monotonicMs();
-    const restedMs = now + SWEEP_PAUSE_MS_PER_LEASE * this.leases.size;
+    const restedMs = now + SWEEP_PAUSE_MS_PER_LEASE * this.#leases.size;
     let wakeMs = Number.POSITIVE_INFINITY;
     // In an outage, leases expire by the thousand, and an error for each would delay the last reports.
     let expiry: ClientError | undefined;
-    for (const lease of [...this.leases]) {
+    for (const lease of [...this.#leases]) {
       if (lease.deadlineMs <= now) {
-        expiry ??= this.expiryError();
+        expiry ??= this.#expiryError();
         lease.finish(expiry);
         continue;
       }
       // A loss must be reported on time.
-      const dueMs = Math.min(Math.max(this.tend(lease, now), restedMs), lease.deadlineMs);
+      const dueMs = Math.min(Math.max(this.#tend(lease, now), restedMs), lease.deadlineMs);
       if (!lease.ended) wakeMs = Math.min(wakeMs, dueMs);
     }
-    this.wakeAt(wakeMs);
+    this.#wakeAt(wakeMs);
   }
 
   /** Does what is due for one lease. @returns when it needs attention again */
-  private tend(lease: KeepAliveState, now: number): number {
+  #tend(lease: KeepAliveState, now: number): number {
     if (lease.deadlineMs <= now) {
-      lease.finish(this.expiryError());
+      lease.finish(this.#expiryError());
       return Number.POSITIVE_INFINITY;
     }
-    const waitsItsTurn = this.suspects.size > 0 && this.inFlight.size > 0 && !this.inFlight.has(lease);
-    if (waitsItsTurn || this.stream === null) return lease.deadlineMs;
-    if (lease.nextSendMs <= now) this.renew(this.stream, lease, now);
+    const waitsItsTurn = this.#suspects.size > 0 && this.#inFlight.size > 0 && !this.#inFlight.has(lease);
+    if (waitsItsTurn || this.#stream === null) return lease.deadlineMs;
+    if (lease.nextSendMs <= now) this.#renew(this.#stream, lease, now);
     return Math.min(lease.deadlineMs, lease.nextSendMs);
   }
 
-  private expiryError(): ClientError {
-    return timedOut('the lease was not renewed in time', this.rpc.endpoints.outage() ?? this.lastFailure);
+  #expiryError(): ClientError {
+    return timedOut('the lease was not renewed in time', this.#rpc.endpoints.outage() ?? this.#lastFailure);
   }
 
   /** Sets the timer, unless it is due earlier. */
-  private wakeAt(wakeMs: number): void {
-    if (wakeMs >= this.wakeMs) return;
-    this.timer?.cancel();
-    this.wakeMs = wakeMs;
+  #wakeAt(wakeMs: number): void {
+    if (wakeMs >= this.#wakeMs) return;
+    this.#timer?.cancel();
+    this.#wakeMs = wakeMs;
     const delayMs = Math.max(0, wakeMs - this.clock.monotonicMs());
-    this.timer = this.clock.setTimer(Math.min(delayMs + 1, 60_000), () => this.run());
+    this.#timer = this.clock.setTimer(Math.min(delayMs + 1, 60_000), () => this.#run());
   }
 
-  private stopTimer(): void {
-    this.timer?.cancel();
-    this.wakeMs = Number.POSITIVE_INFINITY;
+  #stopTimer(): void {
+    this.#timer?.cancel();
+    this.#wakeMs = Number.POSITIVE_INFINITY;
   }
 
   /** A stream answers in order, so a request is repeated only on a new one. */
-  private renew(stream: Stream, lease: KeepAliveState, now: number): void {
+  #renew(stream: Stream, lease: KeepAliveState, now: number): void {
     // If no response comes, half of the remaining time is left for other endpoints.
     lease.nextSendMs = now + Math.max(defaults.keepAliveRetryMs, (lease.deadlineMs - now) / 2);
-    if (this.inFlight.has(lease)) {
-      this.leaveIfSilent(stream, now);
+    if (this.#inFlight.has(lease)) {
+      this.#leaveIfSilent(stream, now);
       return;
     }
-    this.inFlight.set(lease, now);
+    this.#inFlight.set(lease, now);
     stream.send({ ID: lease.id });
   }
 
   /** Without another endpoint, a late response is the best hope. */
-  private leaveIfSilent(stream: Stream, now: number): void {
-    if (now < this.silentFromMs) return;
-    const other = this.rpc.endpoints.after(stream.endpoint);
+  #leaveIfSilent(stream: Stream, now: number): void {
+    if (now < this.#silentFromMs) return;
+    const other = this.#rpc.endpoints.after(stream.endpoint);
     if (other === undefined) return;
-    this.drop(stream);
-    this.rpc.endpoints.avoid(stream.endpoint);
-    void this.open(other);
+    this.#drop(stream);
+    this.#rpc.endpoints.avoid(stream.endpoint);
+    void this.#open(other);
   }
 
   /** @param preferred the endpoint to try first */
-  private async open(preferred?: Endpoint): Promise<void> {
+  async #open(preferred?: Endpoint): Promise<void> {
     // Another caller may have opened the stream during the backoff.
-    if (this.opening || this.stream !== null) return;
-    this.opening = true;
+    if (this.#opening || this.#stream !== null) return;
+    this.#opening = true;
     let endpoint = preferred;
-    while (this.leases.size > 0 && !this.rpc.closed.aborted) {
+    while (this.#leases.size > 0 && !this.#rpc.closed.aborted) {
       try {
-        const route = await this.rpc.route({});
-        if (this.leases.size > 0) this.attach({ ...route, endpoint: endpoint ?? route.endpoint });
+        const route = await this.#rpc.route({});
+        if (this.#leases.size > 0) this.#attach({ ...route, endpoint: endpoint ?? route.endpoint });
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
         // Whether there is a connection is asked when it matters, since it may have come back by then.
-        if (error.code !== 'CONNECTION_FAILED') this.lastFailure = error;
-        if (isPermanent(error)) this.failAll(error);
+        if (error.code !== 'CONNECTION_FAILED') this.#lastFailure = error;
+        if (isPermanent(error)) this.#failAll(error);
         endpoint = undefined;
-        await this.pause();
+        await this.#pause();
       }
     }
-    this.opening = false;
+    this.#opening = false;
   }
 
-  private attach(route: Route): void {
-    const stream: Stream = this.rpc.openStream(
+  #attach(route: Route): void {
+    const stream: Stream = this.#rpc.openStream(
       METHOD,
       route,
-      { requireLeader: this.requireLeader },
+      { requireLeader: this.#requireLeader },
       {
         onMessage: (response) => {
-          const hadSuspects = this.suspects.size > 0;
-          this.onResponse(response);
+          const hadSuspects = this.#suspects.size > 0;
+          this.#onResponse(response);
           // The other leases have waited for this response.
-          if (hadSuspects) this.run();
+          if (hadSuspects) this.#run();
         },
         onEnd: (error) =>
-          this.onStreamError(stream, error ?? localError('CONNECTION_LOST', 'the server ended the stream')),
+          this.#onStreamError(stream, error ?? localError('CONNECTION_LOST', 'the server ended the stream')),
       },
     );
-    this.stream = stream;
-    this.inFlight.clear();
-    for (const lease of this.leases) lease.nextSendMs = 0;
-    this.run();
+    this.#stream = stream;
+    this.#inFlight.clear();
+    for (const lease of this.#leases) lease.nextSendMs = 0;
+    this.#run();
   }
 
   /** Several keep-alives may renew one lease; a response belongs to the oldest request for it. */
-  private onResponse(response: LeaseKeepAliveResponse): void {
-    for (const [lease, sentMs] of this.inFlight) {
+  #onResponse(response: LeaseKeepAliveResponse): void {
+    for (const [lease, sentMs] of this.#inFlight) {
       if (lease.id !== response.ID) continue;
-      this.inFlight.delete(lease);
-      this.suspects.delete(lease);
-      this.rejectedTokens = 0;
-      this.lastFailure = undefined;
+      this.#inFlight.delete(lease);
+      this.#suspects.delete(lease);
+      this.#rejectedTokens = 0;
+      this.#lastFailure = undefined;
       // Leaving discards the responses on their way, so a slow server gets twice its last round trip.
       const now = this.clock.monotonicMs();
-      this.silentFromMs = now + Math.max(defaults.keepAliveRetryMs, 2 * (now - sentMs));
+      this.#silentFromMs = now + Math.max(defaults.keepAliveRetryMs, 2 * (now - sentMs));
       if (!lease.ended) lease.onResponse(response, sentMs);
-      if (!lease.ended && this.suspects.size === 0) this.wakeAt(this.tend(lease, now));
+      if (!lease.ended && this.#suspects.size === 0) this.#wakeAt(this.#tend(lease, now));
       return;
     }
   }
 
-  private onStreamError(stream: Stream, error: ClientError): void {
-    if (this.stream !== stream) return;
-    this.drop(stream);
-    this.lastFailure = error;
+  #onStreamError(stream: Stream, error: ClientError): void {
+    if (this.#stream !== stream) return;
+    this.#drop(stream);
+    this.#lastFailure = error;
     // The server is healthy in the first two cases, and a pause could let a short lease expire.
     let immediately = false;
-    if (this.rpc.invalidateToken(error, stream.token)) {
-      immediately = this.rejectedTokens++ < defaults.tokenRenewals;
-    } else if (error.code === 'PERMISSION_DENIED' && this.inFlight.size > 0) {
-      this.onPermissionDenied(error);
+    if (this.#rpc.invalidateToken(error, stream.token)) {
+      immediately = this.#rejectedTokens++ < defaults.tokenRenewals;
+    } else if (error.code === 'PERMISSION_DENIED' && this.#inFlight.size > 0) {
+      this.#onPermissionDenied(error);
       immediately = true;
-    } else if (isPermanent(error) && !this.rpc.endpoints.leavesLearner(error, stream.endpoint)) {
-      this.failAll(error);
+    } else if (isPermanent(error) && !this.#rpc.endpoints.leavesLearner(error, stream.endpoint)) {
+      this.#failAll(error);
       return;
     }
-    this.run();
-    void (immediately ? this.open() : this.pause().then(() => this.open()));
+    this.#run();
+    void (immediately ? this.#open() : this.#pause().then(() => this.#open()));
   }
 
   /**
    * The server ends the whole stream when one lease has a key that the user may not write, and does not say
    * which. Only that lease must fail, so if several requests were in flight they are repeated one by one.
    */
-  private onPermissionDenied(error: ClientError): void {
-    for (const lease of [...this.leases]) {
-      if (!this.inFlight.has(lease)) continue;
-      if (this.inFlight.size === 1) lease.finish(error);
-      else this.suspects.add(lease);
+  #onPermissionDenied(error: ClientError): void {
+    for (const lease of [...this.#leases]) {
+      if (!this.#inFlight.has(lease)) continue;
+      if (this.#inFlight.size === 1) lease.finish(error);
+      else this.#suspects.add(lease);
     }
   }
 
-  private drop(stream: Stream): void {
-    if (this.stream === stream) this.stream = null;
+  #drop(stream: Stream): void {
+    if (this.#stream === stream) this.#stream = null;
     stream.cancel();
   }
 
-  private failAll(error: ClientError): void {
-    for (const lease of [...this.leases]) lease.finish(error);
+  #failAll(error: ClientError): void {
+    for (const lease of [...this.#leases]) lease.finish(error);
   }
 
-  private async pause(): Promise<void> {
+  async #pause(): Promise<void> {
     // A closed client has already ended every keep-alive.
-    await this.rpc.pause(undefined, defaults.keepAliveRetryMs).catch(() => {});
+    await this.#rpc.pause(undefined, defaults.keepAliveRetryMs).catch(() => {});
   }
 }
 

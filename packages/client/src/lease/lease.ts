@@ -40,8 +40,9 @@ const KEEP_ALIVE_RULES: Rules<KeepAliveOptions> = {
 
 /** Grants, renews and revokes leases. The keys attached to a lease are deleted when it ends. */
 export class Leases {
-  private readonly rpc: RpcClient;
-  private readonly hubs = new Map<boolean, KeepAliveHub>();
+  // A namespace derives its own with `Object.create`, which would not pass on `#` members.
+  protected readonly rpc: RpcClient;
+  protected readonly hubs = new Map<boolean, KeepAliveHub>();
 
   constructor(rpc: RpcClient) {
     this.rpc = rpc;
@@ -129,7 +130,7 @@ export class Leases {
   }
 
   /** `requireLeader` holds for a whole stream, so each value has its own. */
-  private hubFor(requireLeader: boolean): KeepAliveHub {
+  protected hubFor(requireLeader: boolean): KeepAliveHub {
     const hub = this.hubs.get(requireLeader) ?? new KeepAliveHub(this.rpc, requireLeader);
     this.hubs.set(requireLeader, hub);
     return hub;

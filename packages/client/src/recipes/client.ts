@@ -81,34 +81,34 @@ export function clockOf({ clock }: RecipeClient): Clock {
 
 /** The time limit of a loop that alternates between reading and waiting. */
 export class Wait {
-  private readonly client: RecipeClient;
-  private readonly signal: AbortSignal | undefined;
-  private readonly clock: Clock;
-  private readonly deadlineMs: number;
+  readonly #client: RecipeClient;
+  readonly #signal: AbortSignal | undefined;
+  readonly #clock: Clock;
+  readonly #deadlineMs: number;
 
   constructor(client: RecipeClient, { waitMs = Number.POSITIVE_INFINITY, signal }: WaitOptions) {
-    this.client = client;
-    this.signal = signal;
-    this.clock = clockOf(client);
-    this.deadlineMs = this.clock.monotonicMs() + waitMs;
+    this.#client = client;
+    this.#signal = signal;
+    this.#clock = clockOf(client);
+    this.#deadlineMs = this.#clock.monotonicMs() + waitMs;
   }
 
   get isOver(): boolean {
-    return !(this.clock.monotonicMs() < this.deadlineMs);
+    return !(this.#clock.monotonicMs() < this.#deadlineMs);
   }
 
   /** Repeats `step`, which must be safe to repeat, until an outage or the time is over. */
   persist<T>(step: () => Promise<T>): Promise<T> {
     return throughOutages(step, {
-      signal: this.signal,
-      deadlineMs: this.client.isLocal ? 0 : this.deadlineMs,
-      clock: this.clock,
+      signal: this.#signal,
+      deadlineMs: this.#client.isLocal ? 0 : this.#deadlineMs,
+      clock: this.#clock,
     });
   }
 
   /** Like `persist`, but an abort does not wait for the answer. */
   read<T>(read: () => Promise<T>): Promise<T> {
-    return this.persist(() => unlessAborted(read, this.signal));
+    return this.persist(() => unlessAborted(read, this.#signal));
   }
 
   /** Resolves when it is time to read again, which is after `recheckMs` or `dueInMs` at the latest. */
@@ -118,9 +118,9 @@ export class Wait {
     recheckMs = RECHECK_MS,
     dueInMs = Number.POSITIVE_INFINITY,
   ): Promise<void> {
-    const waitMs = Math.max(0, Math.min(dueInMs, this.deadlineMs - this.clock.monotonicMs()));
-    await this.client
-      .waitForChange(selector, revision, waitMs, this.signal, recheckMs)
+    const waitMs = Math.max(0, Math.min(dueInMs, this.#deadlineMs - this.#clock.monotonicMs()));
+    await this.#client
+      .waitForChange(selector, revision, waitMs, this.#signal, recheckMs)
       .catch((error: unknown) => {
         if (!isHistoryLost(error)) throw error;
       });

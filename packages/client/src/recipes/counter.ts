@@ -17,18 +17,18 @@ const WAITER_TTL_SEC = 3;
 
 /** A linearizable integer that starts at 0, stored as decimal text. */
 export class Counter {
-  private readonly client: RecipeClient;
-  private readonly key: string;
+  readonly #client: RecipeClient;
+  readonly #key: string;
 
   constructor(client: RecipeClient, name: string) {
-    this.client = client;
-    this.key = `/quorate/counters/${validate(Name, name)}`;
+    this.#client = client;
+    this.#key = `/quorate/counters/${validate(Name, name)}`;
   }
 
   /** The current value. */
   async get(): Promise<number> {
-    const count = parseCounter((await this.client.kv.get(this.key))?.text ?? '0');
-    if (count === null) throw localError('INVALID_ARGUMENT', `${this.key} does not hold a counter`);
+    const count = parseCounter((await this.#client.kv.get(this.#key))?.text ?? '0');
+    if (count === null) throw localError('INVALID_ARGUMENT', `${this.#key} does not hold a counter`);
     return count;
   }
 
@@ -43,12 +43,13 @@ export class Counter {
     if (!Number.isSafeInteger(delta))
       throw localError('INVALID_ARGUMENT', 'a counter holds integers of magnitude below 2^53');
     throwIfAborted(signal);
-    const { client, key } = this;
+    const client = this.#client;
+    const key = this.#key;
     const add = { delta: BigInt(delta) };
     const outcome =
       (await runOnMember(client, { key, add })) ??
       (await contend(client, key, signal, () =>
-        this.addInLine(add, signal).catch((error: unknown) => {
+        this.#addInLine(add, signal).catch((error: unknown) => {
           // A user who may write only the counter's own key competes without a place in the line.
           if (hasCode(error, 'PERMISSION_DENIED')) return runInClient(client, key, addToCounter(add), signal);
           if (hasCode(error, 'LEASE_NOT_FOUND')) return null;
@@ -59,16 +60,16 @@ export class Counter {
   }
 
   /** A caller that finds others waiting, or loses to another, waits for its turn. So none is kept out. */
-  private async addInLine(add: CounterAdd, signal: AbortSignal | undefined): Promise<ProcedureOutcome> {
-    const { client } = this;
-    const line = new Line(client, `${this.key}/waiters/`, WAITER_TTL_SEC);
+  async #addInLine(add: CounterAdd, signal: AbortSignal | undefined): Promise<ProcedureOutcome> {
+    const client = this.#client;
+    const line = new Line(client, `${this.#key}/waiters/`, WAITER_TTL_SEC);
     const wait = new Wait(client, { signal });
     try {
       for (;;) {
         const standing = await unlessAborted(() => line.read(), signal);
         if (standing.ahead === 0) {
           const leaving = standing.isInLine ? [op.delete(line.key)] : [];
-          const outcome = await runInClient(client, this.key, addToCounter(add), signal, ...leaving);
+          const outcome = await runInClient(client, this.#key, addToCounter(add), signal, ...leaving);
           if (outcome !== null) return outcome;
         }
         if (!standing.isInLine) await line.join(standing);

@@ -24,35 +24,36 @@ export interface Standing {
 export class Line {
   /** The name of this caller's key in the folder. It is empty before `join`. */
   place = '';
-  private readonly client: RecipeClient;
-  private readonly folder: string;
-  private readonly ttlSec: number;
-  private ticket = '';
-  private lease = 0n;
-  private renewal: Timer | undefined;
-  private kept: Disposable | undefined;
-  private keepAlive: KeepAlive | undefined;
+  readonly #client: RecipeClient;
+  readonly #folder: string;
+  readonly #ttlSec: number;
+  #ticket = '';
+  #lease = 0n;
+  #renewal: Timer | undefined;
+  #kept: Disposable | undefined;
+  #keepAlive: KeepAlive | undefined;
 
   /** @param ttlSec how long a waiter that has died keeps its place */
   constructor(client: RecipeClient, folder: string, ttlSec: number) {
-    this.client = client;
-    this.folder = folder;
-    this.ttlSec = ttlSec;
+    this.#client = client;
+    this.#folder = folder;
+    this.#ttlSec = ttlSec;
   }
 
   get key(): string {
-    return this.folder + this.place;
+    return this.#folder + this.place;
   }
 
   /** @param others are read at the same revision, and come first in the result */
   async read(...others: readonly Op[]): Promise<Standing & { readonly result: TxnResult }> {
-    const { folder, key, place } = this;
+    const folder = this.#folder;
+    const { key, place } = this;
     const end = keyAfter(toBytes(key));
     const own =
       place === ''
         ? op.get(prefix(folder), { countOnly: true })
         : op.get(between(folder, end), { order: 'descend', limit: 2, keysOnly: true });
-    const result = await this.client.kv
+    const result = await this.#client.kv
       .txn()
       .do(...others, own)
       .commit();
@@ -70,24 +71,24 @@ export class Line {
 
   /** It is safe to repeat, and a caller whose key has expired gets its old position back. */
   async join({ revision }: Standing): Promise<void> {
-    const { client } = this;
+    const client = this.#client;
     // Everybody who is in line has raised the revision. The sign sorts before the names that 0.1 gave.
-    this.ticket ||= `+${String(revision).padStart(16, '0')}`;
-    if (this.lease === 0n || !(await renew(client, this.lease))) {
-      this.lease = (await client.lease.grant(this.ttlSec)).id;
-      this.place = `${this.ticket}-${this.lease}`;
-      this.keepAlive?.stop();
-      this.kept?.[Symbol.dispose]();
-      this.kept = upkeepOf(clockOf(client)).keep?.(this.lease);
-      if (this.renewal === undefined) this.renewLater();
+    this.#ticket ||= `+${String(revision).padStart(16, '0')}`;
+    if (this.#lease === 0n || !(await renew(client, this.#lease))) {
+      this.#lease = (await client.lease.grant(this.#ttlSec)).id;
+      this.place = `${this.#ticket}-${this.#lease}`;
+      this.#keepAlive?.stop();
+      this.#kept?.[Symbol.dispose]();
+      this.#kept = upkeepOf(clockOf(client)).keep?.(this.#lease);
+      if (this.#renewal === undefined) this.#renewLater();
     }
-    await client.kv.put(this.key, '', { lease: this.lease });
+    await client.kv.put(this.key, '', { lease: this.#lease });
   }
 
   /** Wakes those of the next `count` waiters that have not been woken before. */
   async wakeNext(count: number): Promise<void> {
-    const { kv } = this.client;
-    const behind = between(keyAfter(toBytes(this.key)), prefix(this.folder).end);
+    const { kv } = this.#client;
+    const behind = between(keyAfter(toBytes(this.key)), prefix(this.#folder).end);
     const { kvs } = await kv.range(behind, { limit: count, keysOnly: true });
     const touches = kvs
       .filter(({ version }) => version === 1)
@@ -101,23 +102,24 @@ export class Line {
 
   /** It never fails, because the key expires by itself. */
   async leave(): Promise<void> {
-    this.renewal?.cancel();
-    this.kept?.[Symbol.dispose]();
-    this.keepAlive?.stop();
-    if (this.lease !== 0n) await discard(this.client, this.lease);
+    this.#renewal?.cancel();
+    this.#kept?.[Symbol.dispose]();
+    this.#keepAlive?.stop();
+    if (this.#lease !== 0n) await discard(this.#client, this.#lease);
   }
 
-  private renewLater(): void {
-    this.renewal = upkeepOf(clockOf(this.client)).setTimer((1000 * this.ttlSec) / 3, () => {
-      this.renewLater();
-      this.keepPlace();
+  #renewLater(): void {
+    this.#renewal = upkeepOf(clockOf(this.#client)).setTimer((1000 * this.#ttlSec) / 3, () => {
+      this.#renewLater();
+      this.#keepPlace();
     });
   }
 
   /** A stream that stays open costs the server less than one for each renewal. Short waits need neither. */
-  private keepPlace(): void {
-    const { client, lease } = this;
+  #keepPlace(): void {
+    const client = this.#client;
+    const lease = this.#lease;
     if (client.lease.keepAlive === undefined) renew(client, lease).catch(() => {});
-    else if (this.keepAlive?.ended !== false) this.keepAlive = client.lease.keepAlive(lease);
+    else if (this.#keepAlive?.ended !== false) this.#keepAlive = client.lease.keepAlive(lease);
   }
 }

@@ -33,13 +33,13 @@ const FILTER_RULES: Rules<InstanceFilter> = { tags: is.strings, all: is.boolean 
 
 /** Registers the instances of services, and finds the healthy ones. */
 export class ServiceRegistry {
-  private readonly client: RecipeClient;
-  private readonly read: ListingReader;
+  readonly #client: RecipeClient;
+  readonly #read: ListingReader;
 
   /** @param read replaced by a member, whose HTTP callers share their reads */
   constructor(client: RecipeClient, read: ListingReader = readListing) {
-    this.client = client;
-    this.read = read;
+    this.#client = client;
+    this.#read = read;
   }
 
   /**
@@ -50,7 +50,7 @@ export class ServiceRegistry {
     registration: Registration,
     options: SessionOptions = {},
   ): Promise<{ name: string; id: string }> {
-    const { client } = this;
+    const client = this.#client;
     const { session } = checkOptions(options, SESSION_RULES);
     const fields = validate(RegistrationSchema, registration);
     const { name, address, port, ttlSec, check } = fields;
@@ -74,19 +74,19 @@ export class ServiceRegistry {
 
   /** Restarts the instance's TTL. @returns false if the instance is gone and has to register again */
   async heartbeat(name: string, id: string): Promise<boolean> {
-    const kv = await this.client.kv.get(instanceKey(name, id));
-    return kv !== null && (kv.lease === 0n || renew(this.client, kv.lease));
+    const kv = await this.#client.kv.get(instanceKey(name, id));
+    return kv !== null && (kv.lease === 0n || renew(this.#client, kv.lease));
   }
 
   /** @returns false if there was no such instance */
   async deregister(name: string, id: string): Promise<boolean> {
-    return (await this.client.kv.delete(instanceKey(name, id))).deleted > 0;
+    return (await this.#client.kv.delete(instanceKey(name, id))).deleted > 0;
   }
 
   /** The names of all services that have an instance, healthy or not. */
   async names(): Promise<string[]> {
     const names = new Set<string>();
-    for await (const kv of this.client.kv.scan(prefix(SERVICES_PREFIX), { keysOnly: true })) {
+    for await (const kv of this.#client.kv.scan(prefix(SERVICES_PREFIX), { keysOnly: true })) {
       const key = parseServiceKey(kv.name);
       if (key?.kind === 'instances') names.add(key.name);
     }
@@ -95,35 +95,35 @@ export class ServiceRegistry {
 
   /** The passing instances of a service, ordered by id. The read is linearizable. */
   async list(name: string, filter: InstanceFilter = {}): Promise<Listing> {
-    return (await this.read(this.client.kv, name, checkOptions(filter, FILTER_RULES))).listing;
+    return (await this.#read(this.#client.kv, name, checkOptions(filter, FILTER_RULES))).listing;
   }
 
   /** Like `list`, but waits until the list differs from `version` or the time runs out. */
   async poll(name: string, version: string, options: InstanceFilter & WaitOptions = {}): Promise<Listing> {
     checkOptions(options, { ...FILTER_RULES, ...WAIT_RULES });
-    const wait = new Wait(this.client, options);
+    const wait = new Wait(this.#client, options);
     const range = listedRange(name);
     // A function of its own, because a suspended one keeps its variables, and thousands may wait.
     const readNews = async () => {
-      const { listing, count } = await wait.read(() => this.read(this.client.kv, name, options));
+      const { listing, count } = await wait.read(() => this.#read(this.#client.kv, name, options));
       const isNews = listing.version !== version || wait.isOver;
       return { news: isNews ? listing : null, count, revision: listing.revision };
     };
     for (;;) {
       const { news, count, revision } = await readNews();
       if (news !== null) return news;
-      await this.whileUnchanged(range, count, revision, wait);
+      await this.#whileUnchanged(range, count, revision, wait);
     }
   }
 
   /** Every waiter rechecks every few seconds, so that must not fetch and parse all the records. */
-  private async whileUnchanged(range: KeyRange, count: number, since: number, wait: Wait): Promise<void> {
+  async #whileUnchanged(range: KeyRange, count: number, since: number, wait: Wait): Promise<void> {
     for (let revision = since; ;) {
       await wait.forChange(range, revision);
       if (wait.isOver) return;
       // The comparison notices a put, and the count a delete.
       const { responses, header } = await wait.read(() =>
-        this.client.kv
+        this.#client.kv
           .txn()
           .if(compare.modRevision(range, '<', revision + 1))
           .do(op.get(range, { countOnly: true }))

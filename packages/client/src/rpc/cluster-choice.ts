@@ -33,37 +33,39 @@ const CHOOSING_SERVICES = /^\/(etcdserverpb\.(KV|Watch|Lease)|v3lockpb|v3electio
 export class ClusterChoice {
   /** The cluster whose members have been discovered. It counts until one is chosen. */
   listedId = 0n;
-  private chosenId = 0n;
-  private readonly leftIds = new Set<bigint>();
-  private readonly endpoints: () => readonly Identified[];
+  #chosenId = 0n;
+  readonly #leftIds = new Set<bigint>();
+  readonly #endpoints: () => readonly Identified[];
 
   constructor(endpoints: () => readonly Identified[]) {
-    this.endpoints = endpoints;
+    this.#endpoints = endpoints;
   }
 
   /** Whether it has to be asked for its cluster before it gets a call. */
   isSuspect({ isIdentified, isGiven, clusterId, inquiry }: Identified): boolean {
     if (isIdentified) return false;
-    if (!isGiven || !this.isOwn(clusterId)) return true;
-    const all = this.endpoints();
+    if (!isGiven || !this.#isOwn(clusterId)) return true;
+    const all = this.#endpoints();
     if (all.length === 1) return false;
     // Without a quorum nobody answers, and calls such as that for the status must still get through.
     const hasAnswered = (other: Identified): boolean =>
-      other.inquiry === 'answered' && this.isOwn(other.clusterId);
+      other.inquiry === 'answered' && this.#isOwn(other.clusterId);
     return inquiry !== 'refused' || all.some(hasAnswered);
   }
 
   /** Call it before an admitted endpoint gets a call, so that the next call cannot go to another cluster. */
   use({ inquiry, clusterId }: Identified): void {
-    if (inquiry === 'answered' && clusterId !== 0n) this.choose(clusterId);
+    if (inquiry === 'answered' && clusterId !== 0n) this.#choose(clusterId);
   }
 
   /** Whether a connected endpoint may get calls. */
   admits(endpoint: Identified): boolean {
     if (this.isSuspect(endpoint)) return false;
-    if (this.chosenId === 0n) return endpoint.isGiven || endpoint.clusterId === this.listedId;
-    if (this.isOwn(endpoint.clusterId)) return true;
-    return this.mayFollow(endpoint) && this.ownEndpoints().every(({ channel }) => channel.state === 'failed');
+    if (this.#chosenId === 0n) return endpoint.isGiven || endpoint.clusterId === this.listedId;
+    if (this.#isOwn(endpoint.clusterId)) return true;
+    return (
+      this.#mayFollow(endpoint) && this.#ownEndpoints().every(({ channel }) => channel.state === 'failed')
+    );
   }
 
   identify(endpoint: Identified, clusterId: bigint): void {
@@ -80,15 +82,15 @@ export class ClusterChoice {
   accepts(endpoint: Identified, clusterId: bigint, path: string): boolean {
     if (clusterId === 0n) return true;
     this.identify(endpoint, clusterId);
-    if (clusterId === this.chosenId) return true;
-    if (this.chosenId !== 0n && !this.mayFollow(endpoint)) return false;
-    if (CHOOSING_SERVICES.test(path)) this.choose(clusterId);
+    if (clusterId === this.#chosenId) return true;
+    if (this.#chosenId !== 0n && !this.#mayFollow(endpoint)) return false;
+    if (CHOOSING_SERVICES.test(path)) this.#choose(clusterId);
     return true;
   }
 
   /** Why an endpoint is not used. */
   describe({ clusterId }: Identified): string {
-    const own = this.chosenId || this.listedId;
+    const own = this.#chosenId || this.listedId;
     return `it belongs to cluster ${clusterId.toString(16)}, and this client uses ${own.toString(16)}`;
   }
 
@@ -98,24 +100,24 @@ export class ClusterChoice {
     return new ClientError('CLUSTER_ID_MISMATCH', text, { status: 'UNAVAILABLE', retry: 'if-idempotent' });
   }
 
-  private choose(clusterId: bigint): void {
-    if (clusterId === this.chosenId) return;
-    this.leftIds.add(this.chosenId);
-    this.chosenId = clusterId;
+  #choose(clusterId: bigint): void {
+    if (clusterId === this.#chosenId) return;
+    this.#leftIds.add(this.#chosenId);
+    this.#chosenId = clusterId;
   }
 
-  private isOwn(clusterId: bigint): boolean {
-    return clusterId === this.chosenId || clusterId === 0n || this.chosenId === 0n;
+  #isOwn(clusterId: bigint): boolean {
+    return clusterId === this.#chosenId || clusterId === 0n || this.#chosenId === 0n;
   }
 
-  private ownEndpoints(): Identified[] {
-    return this.endpoints().filter(({ clusterId }) => clusterId === this.chosenId);
+  #ownEndpoints(): Identified[] {
+    return this.#endpoints().filter(({ clusterId }) => clusterId === this.#chosenId);
   }
 
   /** Whether the cluster behind `endpoint` can be the successor of the chosen one. */
-  private mayFollow({ isGiven, clusterId, formerClusterId }: Identified): boolean {
-    if (this.ownEndpoints().some(({ isIdentified }) => isIdentified)) return false;
-    const hasReplacedOwn = formerClusterId === this.chosenId;
-    return hasReplacedOwn || (isGiven && !this.leftIds.has(clusterId));
+  #mayFollow({ isGiven, clusterId, formerClusterId }: Identified): boolean {
+    if (this.#ownEndpoints().some(({ isIdentified }) => isIdentified)) return false;
+    const hasReplacedOwn = formerClusterId === this.#chosenId;
+    return hasReplacedOwn || (isGiven && !this.#leftIds.has(clusterId));
   }
 }

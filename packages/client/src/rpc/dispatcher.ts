@@ -66,21 +66,21 @@ class JobQueue {
   first: Job | null = null;
   /** While it is set, no job is taken. */
   resumption: Timer | undefined;
-  private last: Job | null = null;
+  #last: Job | null = null;
 
   add(job: Job): void {
     job.queue = this;
-    job.previous = this.last;
-    if (this.last) this.last.next = job;
+    job.previous = this.#last;
+    if (this.#last) this.#last.next = job;
     else this.first = job;
-    this.last = job;
+    this.#last = job;
   }
 
   remove(job: Job): void {
     if (job.previous) job.previous.next = job.next;
     else this.first = job.next;
     if (job.next) job.next.previous = job.previous;
-    else this.last = job.previous;
+    else this.#last = job.previous;
     job.queue = job.previous = job.next = null;
   }
 }
@@ -90,38 +90,35 @@ export class Dispatcher {
   answeredAt = 0;
   isClosed = false;
   readonly clock: Clock;
-  private readonly endpoints: Endpoints;
-  private readonly tokens: TokenCache;
-  private readonly callTimeoutMs: number;
-  private readonly jobs = new Set<Job>();
+  readonly #endpoints: Endpoints;
+  readonly #tokens: TokenCache;
+  readonly #callTimeoutMs: number;
+  readonly #jobs = new Set<Job>();
   /** One listener serves all jobs of a signal, whose list is searched for each new listener. */
-  private readonly bySignal = new Map<
-    AbortSignal,
-    { readonly jobs: Set<Job>; readonly onAbort: () => void }
-  >();
+  readonly #bySignal = new Map<AbortSignal, { readonly jobs: Set<Job>; readonly onAbort: () => void }>();
   /** Those that have not fired, by their time. */
-  private readonly alarms = new Map<number, Alarm>();
-  private readonly pacer: Pacer;
-  private readonly counted = new JobQueue();
-  private readonly uncounted = new JobQueue();
-  private readonly awaitingLogin = new JobQueue();
-  private login: Promise<Token> | null = null;
-  private redial: Timer | undefined;
+  readonly #alarms = new Map<number, Alarm>();
+  readonly #pacer: Pacer;
+  readonly #counted = new JobQueue();
+  readonly #uncounted = new JobQueue();
+  readonly #awaitingLogin = new JobQueue();
+  #login: Promise<Token> | null = null;
+  #redial: Timer | undefined;
   /** When the program yielded after jobs had begun to wait, in epoch ms. Until then none could advance. */
-  private yieldedAt = 0;
+  #yieldedAt = 0;
 
   constructor(endpoints: Endpoints, tokens: TokenCache, callTimeoutMs: number, clock: Clock) {
     this.clock = clock;
-    this.pacer = new Pacer(clock);
-    this.endpoints = endpoints;
-    this.tokens = tokens;
-    this.callTimeoutMs = callTimeoutMs;
+    this.#pacer = new Pacer(clock);
+    this.#endpoints = endpoints;
+    this.#tokens = tokens;
+    this.#callTimeoutMs = callTimeoutMs;
     // Not on every change: dialling again at once after a failure would be a busy loop.
     endpoints.onChange(() => endpoints.state.state === 'connected' && this.advance());
   }
 
   /** In epoch ms. @throws ClientError INVALID_ARGUMENT */
-  deadlineOf(timeoutMs: number = this.callTimeoutMs): number {
+  deadlineOf(timeoutMs: number = this.#callTimeoutMs): number {
     if (Number.isNaN(timeoutMs)) throw localError('INVALID_ARGUMENT', 'timeoutMs is not a number');
     return timeoutMs > MAX_TIMEOUT_MS ? Number.POSITIVE_INFINITY : this.clock.wallMs() + timeoutMs;
   }
@@ -134,85 +131,85 @@ export class Dispatcher {
 
   /** Watches over a job's limits from now on. @throws ClientError if it is over already */
   add(job: Job): void {
-    const { signal, timeoutMs = this.callTimeoutMs } = job;
+    const { signal, timeoutMs = this.#callTimeoutMs } = job;
     job.deadline = this.deadlineOf(timeoutMs);
     if (this.isClosed || signal?.aborted) throw this.abortError(signal);
-    this.jobs.add(job);
-    this.setAlarm(job, timeoutMs);
-    if (signal) this.listen(signal).add(job);
+    this.#jobs.add(job);
+    this.#setAlarm(job, timeoutMs);
+    if (signal) this.#listen(signal).add(job);
   }
 
   /** Starts a job that has been added, for the first time or again, as soon as it can. */
   submit(job: Job): void {
     if (this.isClosed) return;
-    const queue = job.isCounted ? this.counted : this.uncounted;
-    const endpoint = queue.first === null ? this.pick(job) : undefined;
+    const queue = job.isCounted ? this.#counted : this.#uncounted;
+    const endpoint = queue.first === null ? this.#pick(job) : undefined;
     if (endpoint) {
-      this.start(job, endpoint);
+      this.#start(job, endpoint);
       return;
     }
     queue.add(job);
-    this.keepDialling();
+    this.#keepDialling();
   }
 
   remove(job: Job): void {
-    this.jobs.delete(job);
+    this.#jobs.delete(job);
     const { alarm } = job;
     if (alarm?.jobs.delete(job) && alarm.jobs.size === 0) {
       alarm.timer.cancel();
-      if (this.alarms.get(alarm.time) === alarm) this.alarms.delete(alarm.time);
+      if (this.#alarms.get(alarm.time) === alarm) this.#alarms.delete(alarm.time);
     }
     job.queue?.remove(job);
-    const listener = job.signal && this.bySignal.get(job.signal);
+    const listener = job.signal && this.#bySignal.get(job.signal);
     if (!listener?.jobs.delete(job) || listener.jobs.size > 0) return;
     job.signal!.removeEventListener('abort', listener.onAbort);
-    this.bySignal.delete(job.signal!);
+    this.#bySignal.delete(job.signal!);
   }
 
   /** Starts the waiting jobs for which there is a connection and room now. */
   advance(): void {
-    this.startFrom(this.uncounted);
-    this.startFrom(this.counted);
+    this.#startFrom(this.#uncounted);
+    this.#startFrom(this.#counted);
   }
 
   close(): void {
     this.isClosed = true;
-    this.redial?.cancel();
-    this.abortAll(this.jobs, this.abortError(undefined));
+    this.#redial?.cancel();
+    this.#abortAll(this.#jobs, this.abortError(undefined));
   }
 
-  private abortAll(jobs: Iterable<Job>, error: ClientError): void {
-    this.pacer.forEach(jobs, (job) => this.jobs.has(job) && job.abort(error));
+  #abortAll(jobs: Iterable<Job>, error: ClientError): void {
+    this.#pacer.forEach(jobs, (job) => this.#jobs.has(job) && job.abort(error));
   }
 
-  private pick(job: Job): Endpoint | undefined {
-    return this.endpoints.pick(job.isCounted ? MAX_OPEN_CALLS : Number.POSITIVE_INFINITY);
+  #pick(job: Job): Endpoint | undefined {
+    return this.#endpoints.pick(job.isCounted ? MAX_OPEN_CALLS : Number.POSITIVE_INFINITY);
   }
 
-  private startFrom(queue: JobQueue): void {
+  #startFrom(queue: JobQueue): void {
     for (let job = queue.first, taken = 0; job !== null && !this.isClosed; job = queue.first) {
       if (queue.resumption !== undefined) return;
       if (++taken > MAX_TAKEN_AT_ONCE) {
         queue.resumption = this.clock.setTimer(0, () => {
           queue.resumption = undefined;
-          this.startFrom(queue);
+          this.#startFrom(queue);
         });
         return;
       }
-      const endpoint = this.pick(job);
+      const endpoint = this.#pick(job);
       if (!endpoint) return;
-      this.extend(job);
+      this.#extend(job);
       queue.remove(job);
-      this.start(job, endpoint);
+      this.#start(job, endpoint);
     }
   }
 
-  private start(job: Job, endpoint: Endpoint): void {
+  #start(job: Job, endpoint: Endpoint): void {
     // Its alarm, or the listener of its signal, is about to end it.
     if (job.signal?.aborted || this.clock.wallMs() >= job.deadline) return;
-    const token = job.needsToken ? this.tokens.get() : NO_TOKEN;
+    const token = job.needsToken ? this.#tokens.get() : NO_TOKEN;
     if (token instanceof Promise) {
-      this.awaitLogin(job, token);
+      this.#awaitLogin(job, token);
       return;
     }
     job.hasStarted = true;
@@ -220,11 +217,11 @@ export class Dispatcher {
   }
 
   /** A login is shared between calls, so a call that gives up stops waiting for it but does not cancel it. */
-  private awaitLogin(job: Job, login: Promise<Token>): void {
-    const queue = this.awaitingLogin;
+  #awaitLogin(job: Job, login: Promise<Token>): void {
+    const queue = this.#awaitingLogin;
     queue.add(job);
-    if (this.login === login) return;
-    this.login = login;
+    if (this.#login === login) return;
+    this.#login = login;
     const release = (): Job[] => {
       const jobs: Job[] = [];
       for (let first = queue.first; first !== null; first = queue.first) {
@@ -237,17 +234,17 @@ export class Dispatcher {
       () => {
         for (const waiting of release()) this.submit(waiting);
       },
-      (error: unknown) => this.abortAll(release(), asClientError(error)),
+      (error: unknown) => this.#abortAll(release(), asClientError(error)),
     );
   }
 
   /** One timer for all waiting jobs. In an outage they pile up, and one for each would take a whole core. */
-  private keepDialling(isFirst = true): void {
-    this.redial ??= this.clock.setTimer(defaults.retryPauseMs, () => {
-      this.redial = undefined;
-      if (isFirst) this.yieldedAt = this.clock.wallMs() - defaults.retryPauseMs;
+  #keepDialling(isFirst = true): void {
+    this.#redial ??= this.clock.setTimer(defaults.retryPauseMs, () => {
+      this.#redial = undefined;
+      if (isFirst) this.#yieldedAt = this.clock.wallMs() - defaults.retryPauseMs;
       this.advance();
-      if (this.counted.first !== null || this.uncounted.first !== null) this.keepDialling(false);
+      if (this.#counted.first !== null || this.#uncounted.first !== null) this.#keepDialling(false);
     });
   }
 
@@ -255,48 +252,48 @@ export class Dispatcher {
    * The default time limit of a waiting job runs neither while the calls ahead of it are being answered, nor
    * while the program is still making the rest of its burst.
    */
-  private extend(job: Job): void {
-    if (job.queue !== this.counted || job.timeoutMs !== undefined || job.hasStarted) return;
-    job.deadline = Math.max(job.deadline, Math.max(this.answeredAt, this.yieldedAt) + this.callTimeoutMs);
+  #extend(job: Job): void {
+    if (job.queue !== this.#counted || job.timeoutMs !== undefined || job.hasStarted) return;
+    job.deadline = Math.max(job.deadline, Math.max(this.answeredAt, this.#yieldedAt) + this.#callTimeoutMs);
   }
 
-  private setAlarm(job: Job, delayMs: number): void {
+  #setAlarm(job: Job, delayMs: number): void {
     const limitedMs = Math.min(delayMs, MAX_TIMER_MS);
     const time = limitedMs === delayMs ? job.deadline : this.clock.wallMs() + limitedMs;
-    job.alarm = this.alarms.get(time);
+    job.alarm = this.#alarms.get(time);
     if (job.alarm === undefined) {
-      job.alarm = { time, jobs: new Set(), timer: this.clock.setTimer(limitedMs, () => this.onAlarm(time)) };
-      this.alarms.set(time, job.alarm);
+      job.alarm = { time, jobs: new Set(), timer: this.clock.setTimer(limitedMs, () => this.#onAlarm(time)) };
+      this.#alarms.set(time, job.alarm);
     }
     job.alarm.jobs.add(job);
   }
 
-  private readonly onAlarm = (time: number): void => {
-    const { jobs } = this.alarms.get(time)!;
-    this.alarms.delete(time);
+  readonly #onAlarm = (time: number): void => {
+    const { jobs } = this.#alarms.get(time)!;
+    this.#alarms.delete(time);
     let late: ClientError | undefined;
     let unsent: ClientError | undefined;
-    this.pacer.forEach(jobs, (job) => {
+    this.#pacer.forEach(jobs, (job) => {
       jobs.delete(job);
-      this.extend(job);
-      if (job.deadline > time) this.setAlarm(job, job.deadline - this.clock.wallMs());
-      else if (job.queue === this.awaitingLogin)
+      this.#extend(job);
+      if (job.deadline > time) this.#setAlarm(job, job.deadline - this.clock.wallMs());
+      else if (job.queue === this.#awaitingLogin)
         job.abort(localError('DEADLINE_EXCEEDED', 'the login did not finish in time'));
       else {
         late ??= localError('DEADLINE_EXCEEDED', 'the call did not finish in time');
-        if (!job.isUnderWay) unsent ??= this.endpoints.outage() ?? late;
+        if (!job.isUnderWay) unsent ??= this.#endpoints.outage() ?? late;
         job.abort(job.isUnderWay ? late : unsent!);
       }
     });
   };
 
-  private listen(signal: AbortSignal): Set<Job> {
-    const known = this.bySignal.get(signal);
+  #listen(signal: AbortSignal): Set<Job> {
+    const known = this.#bySignal.get(signal);
     if (known) return known.jobs;
     const jobs = new Set<Job>();
-    const onAbort = (): void => this.abortAll(jobs, this.abortError(signal));
+    const onAbort = (): void => this.#abortAll(jobs, this.abortError(signal));
     signal.addEventListener('abort', onAbort, { once: true });
-    this.bySignal.set(signal, { jobs, onAbort });
+    this.#bySignal.set(signal, { jobs, onAbort });
     return jobs;
   }
 }

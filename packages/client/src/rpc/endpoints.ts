@@ -56,31 +56,31 @@ function explained(failure: string, endpoint: string, { tls }: Settings): string
 const BEST_FIRST: readonly ChannelState[] = ['connected', 'connecting', 'idle', 'failed'];
 
 export class Endpoints {
-  private list: readonly Endpoint[] = [];
-  private readonly choice = new ClusterChoice(() => this.list);
-  private readonly settings: Settings;
-  private readonly transport: Transport;
-  private readonly clock: Clock;
-  private readonly listeners = new Set<() => void>();
+  #list: readonly Endpoint[] = [];
+  readonly #choice = new ClusterChoice(() => this.#list);
+  readonly #settings: Settings;
+  readonly #transport: Transport;
+  readonly #clock: Clock;
+  readonly #listeners = new Set<() => void>();
   /** One at most, since all followers fall silent when their leader does. */
-  private avoided = { name: '', untilMs: 0 };
-  private next = 0;
-  private isClosed = false;
+  #avoided = { name: '', untilMs: 0 };
+  #next = 0;
+  #isClosed = false;
 
   constructor(settings: Settings, transport: Transport, clock: Clock) {
-    this.clock = clock;
-    this.settings = settings;
-    this.transport = transport;
-    this.list = settings.endpoints.map((name) => this.open(name, true));
+    this.#clock = clock;
+    this.#settings = settings;
+    this.#transport = transport;
+    this.#list = settings.endpoints.map((name) => this.#open(name, true));
   }
 
   get count(): number {
-    return this.list.length;
+    return this.#list.length;
   }
 
   get state(): ConnectionState {
-    if (this.isClosed) return { state: 'closed', endpoints: [] };
-    const endpoints = this.list.map((endpoint) => ({ endpoint: endpoint.name, ...this.stateOf(endpoint) }));
+    if (this.#isClosed) return { state: 'closed', endpoints: [] };
+    const endpoints = this.#list.map((endpoint) => ({ endpoint: endpoint.name, ...this.#stateOf(endpoint) }));
     return { state: BEST_FIRST.find((best) => endpoints.some(({ state }) => state === best))!, endpoints };
   }
 
@@ -91,24 +91,24 @@ export class Endpoints {
   checkCluster(endpoint: Endpoint, response: unknown, path: string): ClientError | null {
     const clusterId = (response as { header?: { clusterId: bigint } }).header?.clusterId ?? 0n;
     const isNews = clusterId !== 0n && clusterId !== endpoint.clusterId;
-    const isAccepted = this.choice.accepts(endpoint, clusterId, path);
-    if (isNews) soon(() => this.notify());
-    return isAccepted ? null : this.choice.mismatch(endpoint);
+    const isAccepted = this.#choice.accepts(endpoint, clusterId, path);
+    if (isNews) soon(() => this.#notify());
+    return isAccepted ? null : this.#choice.mismatch(endpoint);
   }
 
   /** @returns what removes the listener */
   onChange(listener: () => void): () => void {
-    this.listeners.add(listener);
-    return () => void this.listeners.delete(listener);
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   /** Tells a user's listener of each change, and keeps the endpoints connected. @returns what ends both */
   observe(listener: (state: ConnectionState) => void): () => void {
     let last = JSON.stringify(this.state);
     // A channel that has lost its connection waits for the next call to make another.
-    const redial = repeat(upkeepOf(this.clock), OBSERVED_REDIAL_MS, () => this.connect(), true);
+    const redial = repeat(upkeepOf(this.#clock), OBSERVED_REDIAL_MS, () => this.#connect(), true);
     const remove = this.onChange(() => {
-      if (this.isClosed) redial.cancel();
+      if (this.#isClosed) redial.cancel();
       const { state } = this;
       const text = JSON.stringify(state);
       if (text === last) return;
@@ -119,48 +119,49 @@ export class Endpoints {
       redial.cancel();
       remove();
     };
-    if (this.isClosed) stop();
-    this.connect();
+    if (this.#isClosed) stop();
+    this.#connect();
     return stop;
   }
 
   /** The next connected endpoint in turn that has fewer open calls than `limit`. The others get dialled. */
   pick(limit: number): Endpoint | undefined {
-    const endpoint = this.nextInTurn(limit);
-    if (endpoint !== undefined) this.choice.use(endpoint);
+    const endpoint = this.#nextInTurn(limit);
+    if (endpoint !== undefined) this.#choice.use(endpoint);
     return endpoint;
   }
 
-  private nextInTurn(limit: number): Endpoint | undefined {
-    const { list, avoided } = this;
-    const shunned = avoided.untilMs > 0 && this.clock.monotonicMs() < avoided.untilMs ? avoided.name : null;
-    const first = this.next++;
+  #nextInTurn(limit: number): Endpoint | undefined {
+    const list = this.#list;
+    const avoided = this.#avoided;
+    const shunned = avoided.untilMs > 0 && this.#clock.monotonicMs() < avoided.untilMs ? avoided.name : null;
+    const first = this.#next++;
     let lastResort: Endpoint | undefined;
     let hasOthers = false;
     for (let i = 0; i < list.length; i++) {
       const endpoint = list[(first + i) % list.length]!;
-      if (!this.isUsable(endpoint)) continue;
+      if (!this.#isUsable(endpoint)) continue;
       hasOthers ||= endpoint.name !== shunned;
       if (endpoint.openCalls >= limit) continue;
       if (endpoint.name !== shunned) return endpoint;
       lastResort = endpoint;
     }
     // Without an endpoint to show for it, this was nobody's turn.
-    if (hasOthers || lastResort === undefined) this.next = first;
+    if (hasOthers || lastResort === undefined) this.#next = first;
     return hasOthers ? undefined : lastResort;
   }
 
   /** The next connected endpoint after the one named, if there is another. */
   after(name: string): Endpoint | undefined {
-    const at = this.list.findIndex((endpoint) => endpoint.name === name);
-    return [...this.list.slice(at + 1), ...this.list.slice(0, Math.max(0, at))].find((other) =>
-      this.isUsable(other),
+    const at = this.#list.findIndex((endpoint) => endpoint.name === name);
+    return [...this.#list.slice(at + 1), ...this.#list.slice(0, Math.max(0, at))].find((other) =>
+      this.#isUsable(other),
     );
   }
 
   /** Dials every endpoint that is not connected. */
-  private connect(): void {
-    if (!this.isClosed) for (const endpoint of this.list) this.isUsable(endpoint);
+  #connect(): void {
+    if (!this.#isClosed) for (const endpoint of this.#list) this.#isUsable(endpoint);
   }
 
   /** Why no endpoint is connected; undefined if one is. */
@@ -177,13 +178,13 @@ export class Endpoints {
 
   /** Sends the next calls, such as the login for a new stream, to other endpoints. */
   avoid(name: string): void {
-    this.avoided = { name, untilMs: this.clock.monotonicMs() + AVOID_MS };
+    this.#avoided = { name, untilMs: this.#clock.monotonicMs() + AVOID_MS };
   }
 
   /** Call it when that endpoint has turned out not to serve. */
   onUnavailable(name: string): void {
     // An endpoint that has failed may be worse than the one that is avoided.
-    if (name !== this.avoided.name) this.avoided.untilMs = 0;
+    if (name !== this.#avoided.name) this.#avoided.untilMs = 0;
   }
 
   /** Whether `error` is a learner's refusal and there are other endpoints. It is then avoided. */
@@ -195,69 +196,69 @@ export class Endpoints {
 
   /** Replaces the endpoints that are used beside those of the settings, with members of the cluster named. */
   setDiscovered(names: readonly string[], clusterId: bigint): void {
-    if (this.isClosed) return;
-    this.choice.listedId = clusterId;
-    const given = this.list.slice(0, this.settings.endpoints.length);
-    const former = this.list.slice(given.length);
+    if (this.#isClosed) return;
+    this.#choice.listedId = clusterId;
+    const given = this.#list.slice(0, this.#settings.endpoints.length);
+    const former = this.#list.slice(given.length);
     const discovered = names.map(
-      (name) => former.find((known) => known.name === name) ?? this.open(name, false),
+      (name) => former.find((known) => known.name === name) ?? this.#open(name, false),
     );
-    this.list = [...given, ...discovered];
+    this.#list = [...given, ...discovered];
     for (const endpoint of former) if (!discovered.includes(endpoint)) endpoint.channel.close();
-    this.notify();
+    this.#notify();
   }
 
   close(): void {
-    this.isClosed = true;
-    for (const { channel } of this.list) channel.close();
-    this.notify();
-    this.listeners.clear();
+    this.#isClosed = true;
+    for (const { channel } of this.#list) channel.close();
+    this.#notify();
+    this.#listeners.clear();
   }
 
-  private open(name: string, isGiven: boolean): Endpoint {
-    const channel = this.transport(name, this.settings, () => {
+  #open(name: string, isGiven: boolean): Endpoint {
+    const channel = this.#transport(name, this.#settings, () => {
       // The next connection may reach another server.
-      if (channel.state === 'connected') this.isUsable(endpoint);
+      if (channel.state === 'connected') this.#isUsable(endpoint);
       else {
         endpoint.isIdentified = false;
         endpoint.inquiry = 'open';
       }
-      this.notify();
+      this.#notify();
     });
     const unknown = { clusterId: 0n, formerClusterId: 0n, isIdentified: false, inquiry: 'open' } as const;
     const endpoint: Endpoint = { name, channel, isGiven, ...unknown, openCalls: 0, askAfterMs: 0 };
     return endpoint;
   }
 
-  private stateOf(endpoint: Endpoint): Omit<EndpointState, 'endpoint'> {
+  #stateOf(endpoint: Endpoint): Omit<EndpointState, 'endpoint'> {
     const { name, channel } = endpoint;
     const { state } = channel;
-    if (state === 'failed') return { state, failure: explained(channel.failure, name, this.settings) };
-    if (state !== 'connected' || this.choice.admits(endpoint)) return { state, failure: null };
-    if (this.choice.isSuspect(endpoint)) return { state: 'connecting', failure: null };
-    return { state: 'failed', failure: this.choice.describe(endpoint) };
+    if (state === 'failed') return { state, failure: explained(channel.failure, name, this.#settings) };
+    if (state !== 'connected' || this.#choice.admits(endpoint)) return { state, failure: null };
+    if (this.#choice.isSuspect(endpoint)) return { state: 'connecting', failure: null };
+    return { state: 'failed', failure: this.#choice.describe(endpoint) };
   }
 
   /** If it is not, this starts to connect to it, or to ask for its cluster. */
-  private isUsable(endpoint: Endpoint): boolean {
+  #isUsable(endpoint: Endpoint): boolean {
     if (endpoint.channel.state !== 'connected') endpoint.channel.connect();
-    else if (this.choice.admits(endpoint)) return true;
-    else if (this.choice.isSuspect(endpoint) && this.clock.monotonicMs() >= endpoint.askAfterMs)
-      void this.identify(endpoint);
+    else if (this.#choice.admits(endpoint)) return true;
+    else if (this.#choice.isSuspect(endpoint) && this.#clock.monotonicMs() >= endpoint.askAfterMs)
+      void this.#identify(endpoint);
     return false;
   }
 
-  private async identify(endpoint: Endpoint): Promise<void> {
+  async #identify(endpoint: Endpoint): Promise<void> {
     endpoint.askAfterMs = Number.POSITIVE_INFINITY;
-    const clusterId = await Promise.try(askClusterId, endpoint.channel, this.clock).catch(() => null);
-    endpoint.askAfterMs = clusterId === null ? this.clock.monotonicMs() + ASK_AGAIN_MS : 0;
+    const clusterId = await Promise.try(askClusterId, endpoint.channel, this.#clock).catch(() => null);
+    endpoint.askAfterMs = clusterId === null ? this.#clock.monotonicMs() + ASK_AGAIN_MS : 0;
     if (endpoint.channel.state !== 'connected') return;
     endpoint.inquiry = clusterId === null ? 'refused' : 'answered';
-    if (clusterId !== null) this.choice.identify(endpoint, clusterId);
-    this.notify();
+    if (clusterId !== null) this.#choice.identify(endpoint, clusterId);
+    this.#notify();
   }
 
-  private notify(): void {
-    for (const listener of this.listeners) listener();
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
   }
 }

@@ -8,38 +8,38 @@ const STEPS_PER_TURN = 64;
 
 export class Pacer {
   /** They are served in rotation, so that a single timeout need not wait for the rest of a burst. */
-  private readonly pending = new Set<() => boolean>();
-  private readonly clock: Clock;
-  private stepsLeft = STEPS_PER_TURN;
+  readonly #pending = new Set<() => boolean>();
+  readonly #clock: Clock;
+  #stepsLeft = STEPS_PER_TURN;
 
   constructor(clock: Clock) {
-    this.clock = clock;
+    this.#clock = clock;
   }
 
   /** Calls `step` for each item: at once, unless this turn has had its share. */
   forEach<Item>(items: Iterable<Item>, step: (item: Item) => void): void {
     const iterator = items[Symbol.iterator]();
-    this.pending.add(() => {
+    this.#pending.add(() => {
       const { done, value } = iterator.next();
       if (!done) step(value);
       return !done;
     });
-    this.run();
+    this.#run();
   }
 
-  private run(): void {
-    for (const advance of this.pending) {
-      if (this.stepsLeft === 0) break;
-      this.pending.delete(advance);
+  #run(): void {
+    for (const advance of this.#pending) {
+      if (this.#stepsLeft === 0) break;
+      this.#pending.delete(advance);
       if (!advance()) continue;
-      this.pending.add(advance);
-      if (this.stepsLeft === STEPS_PER_TURN) this.clock.setTimer(0, this.onNextTurn);
-      this.stepsLeft = Math.max(0, this.stepsLeft - 1);
+      this.#pending.add(advance);
+      if (this.#stepsLeft === STEPS_PER_TURN) this.#clock.setTimer(0, this.#onNextTurn);
+      this.#stepsLeft = Math.max(0, this.#stepsLeft - 1);
     }
   }
 
-  private readonly onNextTurn = (): void => {
-    this.stepsLeft = STEPS_PER_TURN;
-    this.run();
+  readonly #onNextTurn = (): void => {
+    this.#stepsLeft = STEPS_PER_TURN;
+    this.#run();
   };
 }

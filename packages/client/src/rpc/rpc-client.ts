@@ -54,27 +54,29 @@ export class RpcClient {
   readonly callClock: Clock;
   /** The highest revision that a response has named. */
   highestRevision = 0n;
-  private readonly tokens: TokenCache;
-  private readonly dispatcher: Dispatcher;
-  private readonly context: CallContext;
-  private readonly closing = new AbortController();
+  readonly #tokens: TokenCache;
+  readonly #dispatcher: Dispatcher;
+  readonly #context: CallContext;
+  readonly #closing = new AbortController();
   /** When a disposal last gave up, in epoch ms. */
-  private disposalFailedAt = 0;
+  #disposalFailedAt = 0;
 
   constructor(settings: Settings, transport: Transport) {
     this.settings = settings;
     this.callClock = transport.clock ?? systemClock;
     this.clock = settings.clock ?? this.callClock;
     this.endpoints = new Endpoints(settings, transport, this.callClock);
-    this.tokens = new TokenCache(settings.auth, (name, password) => this.sharedLogin(name, password));
-    this.dispatcher = new Dispatcher(this.endpoints, this.tokens, settings.callTimeoutMs, this.callClock);
-    const { dispatcher, endpoints, tokens } = this;
-    this.context = {
+    this.#tokens = new TokenCache(settings.auth, (name, password) => this.#sharedLogin(name, password));
+    this.#dispatcher = new Dispatcher(this.endpoints, this.#tokens, settings.callTimeoutMs, this.callClock);
+    const dispatcher = this.#dispatcher;
+    const tokens = this.#tokens;
+    const { endpoints } = this;
+    this.#context = {
       dispatcher,
       endpoints,
       tokens,
       requireLeader: settings.requireLeader,
-      onResponse: (response) => this.noteRevision(response),
+      onResponse: (response) => this.#noteRevision(response),
     };
     // Every open stream listens, so many listeners are no sign of a leak. Only Node warns of them.
     globalThis.process?.getBuiltinModule?.('node:events').setMaxListeners(0, this.closed);
@@ -82,14 +84,14 @@ export class RpcClient {
 
   /** Aborted when the client is closed: ends everything that runs in the background. */
   get closed(): AbortSignal {
-    return this.closing.signal;
+    return this.#closing.signal;
   }
 
   /** Fails open calls with CLOSED and closes the connections. */
   close(): void {
     if (this.closed.aborted) return;
-    this.dispatcher.close();
-    this.closing.abort(localError('CLOSED', 'the client is closed'));
+    this.#dispatcher.close();
+    this.#closing.abort(localError('CLOSED', 'the client is closed'));
     this.endpoints.close();
   }
 
@@ -125,7 +127,7 @@ export class RpcClient {
     } catch (error) {
       return Promise.reject(error);
     }
-    const call = new UnaryCall(this.context, method as UnaryMethod<unknown, R>, bytes, kind, options);
+    const call = new UnaryCall(this.#context, method as UnaryMethod<unknown, R>, bytes, kind, options);
     call.onAttempt = onAttempt;
     call.traceparent = traceparent;
     const { onCall } = this.settings;
@@ -135,8 +137,8 @@ export class RpcClient {
     try {
       const refusal = this.sizeRefusal(bytes);
       if (refusal) throw refusal;
-      this.dispatcher.add(call);
-      this.dispatcher.submit(call);
+      this.#dispatcher.add(call);
+      this.#dispatcher.submit(call);
     } catch (error) {
       call.abort(asClientError(error));
     }
@@ -166,7 +168,7 @@ export class RpcClient {
    * All calls and renewals wait for a login, and a member that is frozen still counts as connected. So one
    * that takes long is also sent to another endpoint. The first attempt goes on: it may only be slow.
    */
-  private async sharedLogin(name: string, password: string): Promise<string> {
+  async #sharedLogin(name: string, password: string): Promise<string> {
     const answered = new AbortController();
     const options = { signal: answered.signal };
     const { promise, resolve, reject } = Promise.withResolvers<string>();
@@ -197,7 +199,7 @@ export class RpcClient {
 
   /** Fetches this client's token unless one is cached. */
   async login(options: CallOptions): Promise<void> {
-    if (!this.tokens.isCached) await this.route(options);
+    if (!this.#tokens.isCached) await this.route(options);
   }
 
   /**
@@ -205,8 +207,8 @@ export class RpcClient {
    * @throws ClientError when there are none within the deadline
    */
   async route(options: CallOptions): Promise<Route> {
-    const wait = new Wait<Route>(this.dispatcher, options, (endpoint, token) => ({ endpoint, token }));
-    this.dispatcher.submit(wait);
+    const wait = new Wait<Route>(this.#dispatcher, options, (endpoint, token) => ({ endpoint, token }));
+    this.#dispatcher.submit(wait);
     return await wait.result;
   }
 
@@ -220,7 +222,7 @@ export class RpcClient {
     const head = {
       token: token.value,
       requireLeader: options.requireLeader ?? this.settings.requireLeader,
-      deadline: this.dispatcher.deadlineOf(options.timeoutMs ?? Number.POSITIVE_INFINITY),
+      deadline: this.#dispatcher.deadlineOf(options.timeoutMs ?? Number.POSITIVE_INFINITY),
     };
     const reportEnd = this.settings.onCall && reportStart(this.settings.onCall, this.callClock, method);
     let isOpen = true;
@@ -243,7 +245,7 @@ export class RpcClient {
           const response = decodeResponse(method.response, bytes);
           const mismatch = this.endpoints.checkCluster(endpoint, response, method.path);
           if (mismatch) throw mismatch;
-          this.noteRevision(response);
+          this.#noteRevision(response);
           listener.onMessage(response);
         } catch (error) {
           onEnd(asClientError(error));
@@ -276,25 +278,25 @@ export class RpcClient {
    * @returns whether a new stream may succeed
    */
   invalidateToken(error: ClientError, token: Token): boolean {
-    return this.tokens.invalidate(error, token);
+    return this.#tokens.invalidate(error, token);
   }
 
   /** Waits for `work` within the limits of a call. The work itself goes on. */
   async waitFor<T>(work: Promise<T>, name: string, signal: AbortSignal | undefined): Promise<T> {
-    const wait = new Wait<never>(this.dispatcher, signal ? { signal } : {});
+    const wait = new Wait<never>(this.#dispatcher, signal ? { signal } : {});
     try {
       return await Promise.race([work, wait.result]);
     } catch (error) {
       if (error !== wait.timeout) throw error;
       throw localError('DEADLINE_EXCEEDED', `${name} did not finish in time`);
     } finally {
-      this.dispatcher.remove(wait);
+      this.#dispatcher.remove(wait);
     }
   }
 
   /** Sleeps with jitter. @throws ClientError at the signal, or when the client is closed */
   async pause(signal?: AbortSignal, pauseMs: number = defaults.retryPauseMs): Promise<void> {
-    const wait = new Wait<never>(this.dispatcher, {
+    const wait = new Wait<never>(this.#dispatcher, {
       timeoutMs: withJitter(pauseMs),
       ...(signal && { signal }),
     });
@@ -308,10 +310,10 @@ export class RpcClient {
    * Once a disposal has waited in vain, the following ones do not wait until a server answers again.
    */
   async dispose(work: Promise<unknown>): Promise<void> {
-    const isHopeless = this.disposalFailedAt > this.dispatcher.answeredAt;
+    const isHopeless = this.#disposalFailedAt > this.#dispatcher.answeredAt;
     const { promise, resolve } = Promise.withResolvers<void>();
     const giveUp = (): void => {
-      this.disposalFailedAt = this.callClock.wallMs();
+      this.#disposalFailedAt = this.callClock.wallMs();
       resolve();
     };
     const timer = this.callClock.setTimer(isHopeless ? 0 : DISPOSE_MS, giveUp);
@@ -321,10 +323,10 @@ export class RpcClient {
 
   /** The error for an aborted call: CLOSED if the client was closed, otherwise CANCELLED. */
   abortError(signal: AbortSignal | undefined): ClientError {
-    return this.dispatcher.abortError(signal);
+    return this.#dispatcher.abortError(signal);
   }
 
-  private noteRevision(response: unknown): void {
+  #noteRevision(response: unknown): void {
     const revision = (response as { header?: { revision: bigint } }).header?.revision;
     if (revision !== undefined && revision > this.highestRevision) this.highestRevision = revision;
   }
@@ -349,9 +351,9 @@ class Wait<T> extends Job {
   readonly result: Promise<T>;
   /** The error that it has ended with, if that was at its deadline. */
   timeout: ClientError | undefined;
-  private readonly dispatcher: Dispatcher;
-  private readonly settle: PromiseWithResolvers<T>;
-  private readonly resultOf: ((endpoint: Endpoint, token: Token) => T) | undefined;
+  readonly #dispatcher: Dispatcher;
+  readonly #settle: PromiseWithResolvers<T>;
+  readonly #resultOf: ((endpoint: Endpoint, token: Token) => T) | undefined;
 
   constructor(
     dispatcher: Dispatcher,
@@ -359,25 +361,25 @@ class Wait<T> extends Job {
     resultOf?: (endpoint: Endpoint, token: Token) => T,
   ) {
     super(options);
-    this.dispatcher = dispatcher;
-    this.resultOf = resultOf;
-    this.settle = Promise.withResolvers<T>();
-    this.result = this.settle.promise;
+    this.#dispatcher = dispatcher;
+    this.#resultOf = resultOf;
+    this.#settle = Promise.withResolvers<T>();
+    this.result = this.#settle.promise;
     dispatcher.add(this);
   }
 
   get isUnderWay(): boolean {
-    return this.resultOf === undefined;
+    return this.#resultOf === undefined;
   }
 
   start(endpoint: Endpoint, token: Token): void {
-    this.dispatcher.remove(this);
-    this.settle.resolve(this.resultOf!(endpoint, token));
+    this.#dispatcher.remove(this);
+    this.#settle.resolve(this.#resultOf!(endpoint, token));
   }
 
   abort(error: ClientError): void {
-    this.dispatcher.remove(this);
+    this.#dispatcher.remove(this);
     if (error.code === 'DEADLINE_EXCEEDED') this.timeout = error;
-    this.settle.reject(error);
+    this.#settle.reject(error);
   }
 }

@@ -15,29 +15,29 @@ type Authenticate = (name: string, password: string) => Promise<string>;
 
 export class TokenCache {
   /** Null when the token is fixed. */
-  private readonly login: (() => Promise<string | undefined>) | null = null;
-  private current: Token | null = null;
-  private pending: Promise<Token> | null = null;
+  readonly #login: (() => Promise<string | undefined>) | null = null;
+  #current: Token | null = null;
+  #pending: Promise<Token> | null = null;
 
   constructor(credentials: Credentials | undefined, authenticate: Authenticate) {
-    if (credentials === undefined) this.current = { value: undefined };
+    if (credentials === undefined) this.#current = { value: undefined };
     else if (!('token' in credentials))
-      this.login = () => authenticate(credentials.username, credentials.password);
-    else if (typeof credentials.token === 'function') this.login = credentials.token;
-    else this.current = { value: credentials.token };
+      this.#login = () => authenticate(credentials.username, credentials.password);
+    else if (typeof credentials.token === 'function') this.#login = credentials.token;
+    else this.#current = { value: credentials.token };
   }
 
   get isCached(): boolean {
-    return this.current !== null;
+    return this.#current !== null;
   }
 
   /** The cached token, or the login that fetches one. A failed login is not cached. */
   get(): Token | Promise<Token> {
-    if (this.current) return this.current;
-    this.pending ??= this.fetch().finally(() => {
-      this.pending = null;
+    if (this.#current) return this.#current;
+    this.#pending ??= this.#fetch().finally(() => {
+      this.#pending = null;
     });
-    return this.pending;
+    return this.#pending;
   }
 
   /**
@@ -46,19 +46,19 @@ export class TokenCache {
    * @returns whether the request may succeed with a new token
    */
   invalidate(error: ClientError, token: Token): boolean {
-    if (error.retry !== 'authenticate' || this.login === null) return false;
-    if (token === this.current) this.current = null;
+    if (error.retry !== 'authenticate' || this.#login === null) return false;
+    if (token === this.#current) this.#current = null;
     return true;
   }
 
-  private async fetch(): Promise<Token> {
+  async #fetch(): Promise<Token> {
     try {
-      this.current = { value: await this.login?.() };
+      this.#current = { value: await this.#login?.() };
     } catch (error) {
       if (!(error instanceof ClientError) || error.code !== 'AUTH_NOT_ENABLED') throw error;
       // If authentication is enabled later, USER_EMPTY invalidates this like any other token.
-      this.current = { value: undefined };
+      this.#current = { value: undefined };
     }
-    return this.current;
+    return this.#current;
   }
 }

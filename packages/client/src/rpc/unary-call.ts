@@ -58,22 +58,22 @@ export class UnaryCall<R> extends Job implements UnaryListener {
   endpoint: Endpoint | undefined;
   onAttempt: ((endpoint: string) => void) | undefined;
   traceparent: string | undefined;
-  private readonly context: CallContext;
-  private readonly method: UnaryMethod<unknown, R>;
-  private readonly request: Uint8Array;
-  private readonly kind: CallKind;
-  private readonly requireLeader: boolean;
+  readonly #context: CallContext;
+  readonly #method: UnaryMethod<unknown, R>;
+  readonly #request: Uint8Array;
+  readonly #kind: CallKind;
+  readonly #requireLeader: boolean;
   /**
    * Null once the call has ended. The call itself may stay until a full garbage collection, and a promise
    * would keep the decoded answer alive that long, which doubles the cost of a list.
    */
-  private outcome: PromiseWithResolvers<R> | null = Promise.withResolvers();
-  private token: Token | undefined;
-  private renewals = 0;
+  #outcome: PromiseWithResolvers<R> | null = Promise.withResolvers();
+  #token: Token | undefined;
+  #renewals = 0;
   /** The last refusal for the user's limit, which explains why the call then runs out of time. */
-  private limited: ClientError | undefined;
-  private attempt: Cancellable | null = null;
-  private pause: Timer | undefined;
+  #limited: ClientError | undefined;
+  #attempt: Cancellable | null = null;
+  #pause: Timer | undefined;
 
   constructor(
     context: CallContext,
@@ -86,64 +86,65 @@ export class UnaryCall<R> extends Job implements UnaryListener {
     // The token of a login may have expired.
     this.needsToken = method.path !== LOGIN;
     this.isCounted = !UNCOUNTED.has(method.path);
-    this.context = context;
-    this.method = method;
-    this.request = request;
-    this.kind = kind;
-    this.requireLeader = options.requireLeader ?? context.requireLeader;
+    this.#context = context;
+    this.#method = method;
+    this.#request = request;
+    this.#kind = kind;
+    this.#requireLeader = options.requireLeader ?? context.requireLeader;
   }
 
   /** Call it before the call is submitted. */
   result(): Promise<R> {
-    return this.outcome!.promise.catch(throwForCaller);
+    return this.#outcome!.promise.catch(throwForCaller);
   }
 
   get isUnderWay(): boolean {
-    return this.attempt !== null;
+    return this.#attempt !== null;
   }
 
   start(endpoint: Endpoint, token: Token): void {
     this.attempts++;
     this.endpoint = endpoint;
-    this.token = token;
+    this.#token = token;
     this.onAttempt?.(endpoint.name);
-    const { requireLeader, deadline, traceparent } = this;
+    const requireLeader = this.#requireLeader;
+    const { deadline, traceparent } = this;
     const head = { token: token.value, requireLeader, deadline, traceparent };
     try {
-      this.attempt = endpoint.channel.unary(this.method, this.request, head, this);
+      this.#attempt = endpoint.channel.unary(this.#method, this.#request, head, this);
     } catch (error) {
       // This may run on behalf of another call, which must not get the error.
-      this.fail(asClientError(error), false);
+      this.#fail(asClientError(error), false);
       return;
     }
     if (this.isCounted) endpoint.openCalls++;
   }
 
   onResponse(bytes: Uint8Array): void {
-    const { dispatcher, endpoints } = this.context;
+    const { dispatcher, endpoints } = this.#context;
     let response: R;
     try {
-      response = decodeResponse(this.method.response, bytes);
+      response = decodeResponse(this.#method.response, bytes);
     } catch (error) {
-      this.endAttempt();
-      this.fail(asClientError(error), true);
+      this.#endAttempt();
+      this.#fail(asClientError(error), true);
       return;
     }
-    const mismatch = endpoints.checkCluster(this.endpoint!, response, this.method.path);
+    const mismatch = endpoints.checkCluster(this.endpoint!, response, this.#method.path);
     if (mismatch) {
       this.onError(mismatch);
       return;
     }
     dispatcher.answeredAt = dispatcher.clock.wallMs();
     dispatcher.remove(this);
-    this.endAttempt();
-    this.context.onResponse(response);
-    this.outcome?.resolve(response);
-    this.outcome = null;
+    this.#endAttempt();
+    this.#context.onResponse(response);
+    this.#outcome?.resolve(response);
+    this.#outcome = null;
   }
 
   onError(error: ClientError): void {
-    const { dispatcher, endpoints, tokens } = this.context;
+    const { dispatcher, endpoints, tokens } = this.#context;
     // The connections close before the dispatcher has come to every call of a large burst.
     if (dispatcher.isClosed) {
       this.abort(dispatcher.abortError(undefined));
@@ -152,40 +153,40 @@ export class UnaryCall<R> extends Job implements UnaryListener {
     if (error.status === 'UNAVAILABLE' && error.code !== 'USER_LIMIT_REACHED')
       endpoints.onUnavailable(this.endpoint!.name);
     else if (error.fromServer) dispatcher.answeredAt = dispatcher.clock.wallMs();
-    this.endAttempt();
-    this.limited = error.code === 'USER_LIMIT_REACHED' ? error : undefined;
-    const isRenewed = this.needsToken && tokens.invalidate(error, this.token!);
-    if (isRenewed && this.renewals++ < defaults.tokenRenewals) dispatcher.submit(this);
-    else if (this.attempts >= defaults.readAttempts || !mayRetry(error, this.kind, endpoints))
-      this.fail(error, !isRefusal(error));
+    this.#endAttempt();
+    this.#limited = error.code === 'USER_LIMIT_REACHED' ? error : undefined;
+    const isRenewed = this.needsToken && tokens.invalidate(error, this.#token!);
+    if (isRenewed && this.#renewals++ < defaults.tokenRenewals) dispatcher.submit(this);
+    else if (this.attempts >= defaults.readAttempts || !mayRetry(error, this.#kind, endpoints))
+      this.#fail(error, !isRefusal(error));
     else if (this.attempts % endpoints.count !== 0) dispatcher.submit(this);
     else
-      this.pause = dispatcher.clock.setTimer(withJitter(defaults.retryPauseMs), () =>
+      this.#pause = dispatcher.clock.setTimer(withJitter(defaults.retryPauseMs), () =>
         dispatcher.submit(this),
       );
   }
 
   abort(error: ClientError): void {
-    const { attempt } = this;
-    this.pause?.cancel();
-    const isLimited = error.code === 'DEADLINE_EXCEEDED' && this.limited !== undefined;
-    this.fail(isLimited ? timedOut(error.message, this.limited) : error, attempt !== null);
+    const attempt = this.#attempt;
+    this.#pause?.cancel();
+    const isLimited = error.code === 'DEADLINE_EXCEEDED' && this.#limited !== undefined;
+    this.#fail(isLimited ? timedOut(error.message, this.#limited) : error, attempt !== null);
     if (attempt === null) return;
     attempt.cancel();
-    this.endAttempt();
+    this.#endAttempt();
   }
 
-  private endAttempt(): void {
-    this.attempt = null;
+  #endAttempt(): void {
+    this.#attempt = null;
     if (!this.isCounted) return;
     this.endpoint!.openCalls--;
-    this.context.dispatcher.advance();
+    this.#context.dispatcher.advance();
   }
 
-  private fail(error: ClientError, mayHaveRun: boolean): void {
-    this.context.dispatcher.remove(this);
-    this.outcome?.reject({ error, outcomeUnknown: mayHaveRun && this.kind === 'write' } satisfies Failure);
-    this.outcome = null;
+  #fail(error: ClientError, mayHaveRun: boolean): void {
+    this.#context.dispatcher.remove(this);
+    this.#outcome?.reject({ error, outcomeUnknown: mayHaveRun && this.#kind === 'write' } satisfies Failure);
+    this.#outcome = null;
   }
 }
 

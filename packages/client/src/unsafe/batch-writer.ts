@@ -30,38 +30,38 @@ export function batchWriter(call: Call, maxBytes: number): (message: Buffer) => 
 }
 
 class Batcher extends experimental.BaseFilter {
-  private readonly call: Call;
-  private readonly maxBytes: number;
-  private readonly waiting: Buffer[] = [];
+  readonly #call: Call;
+  readonly #maxBytes: number;
+  readonly #waiting: Buffer[] = [];
   /** The message that was passed to grpc-js, until it is time for the next. */
-  private first: Buffer | undefined;
+  #first: Buffer | undefined;
 
   constructor(call: Call, maxBytes: number) {
     super();
-    this.call = call;
-    this.maxBytes = maxBytes;
+    this.#call = call;
+    this.#maxBytes = maxBytes;
   }
 
   write(message: Buffer): void {
-    this.waiting.push(message);
-    if (this.first === undefined) this.writeNext();
+    this.#waiting.push(message);
+    if (this.#first === undefined) this.#writeNext();
   }
 
   override async sendMessage(filtered: FilteredMessage): FilteredMessage {
     const write = await filtered;
-    const isFramed = write.message.length - PREFIX_BYTES === this.first?.length;
+    const isFramed = write.message.length - PREFIX_BYTES === this.#first?.length;
     if (!isFramed) return write;
-    const tooLarge = this.waiting.findIndex(({ length }) => length > this.maxBytes);
-    const others = this.waiting.splice(0, tooLarge < 0 ? this.waiting.length : tooLarge);
+    const tooLarge = this.#waiting.findIndex(({ length }) => length > this.#maxBytes);
+    const others = this.#waiting.splice(0, tooLarge < 0 ? this.#waiting.length : tooLarge);
     return { ...write, message: Buffer.concat([write.message, ...others.flatMap(withPrefix)]) };
   }
 
-  private writeNext(): void {
-    this.first = this.waiting.shift();
-    if (this.first === undefined) return;
+  #writeNext(): void {
+    this.#first = this.#waiting.shift();
+    if (this.#first === undefined) return;
     // The callback only says that grpc-js has queued it. Waiting two turns keeps that queue from growing.
-    this.call.write(this.first, (error?: Error | null) => {
-      if (!error) setImmediate(() => setImmediate(() => this.writeNext()));
+    this.#call.write(this.#first, (error?: Error | null) => {
+      if (!error) setImmediate(() => setImmediate(() => this.#writeNext()));
     });
   }
 }

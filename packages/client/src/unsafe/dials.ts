@@ -63,7 +63,7 @@ export class DialGuard {
 }
 
 class GuardedResolver implements experimental.Resolver {
-  private readonly dns: experimental.Resolver;
+  readonly #dns: experimental.Resolver;
 
   constructor(
     target: experimental.GrpcUri,
@@ -77,7 +77,7 @@ class GuardedResolver implements experimental.Resolver {
         return guard.signalFor('host' in address ? address.host : '');
       },
     });
-    this.dns = experimental.createResolver(
+    this.#dns = experimental.createResolver(
       { ...target, scheme: 'dns' },
       (result, ...rest) => {
         if (!result.ok) return listener(result, ...rest);
@@ -93,10 +93,10 @@ class GuardedResolver implements experimental.Resolver {
   }
 
   updateResolution(): void {
-    this.dns.updateResolution();
+    this.#dns.updateResolution();
   }
 
   destroy(): void {
-    this.dns.destroy();
+    this.#dns.destroy();
   }
 }

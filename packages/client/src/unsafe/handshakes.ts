@@ -19,31 +19,31 @@ const HANDSHAKE_TIMEOUT_MS = 20_000;
 
 /** Wraps other credentials, because they are the only place where grpc-js shows its sockets. */
 export class HandshakeGuard extends ChannelCredentials {
-  private readonly inner: ChannelCredentials;
-  private readonly dials: DialGuard;
-  private readonly onClose = new Set<() => void>();
-  private readonly sockets = new Set<experimental.SecureConnectResult['socket']>();
-  private closed = false;
+  readonly #inner: ChannelCredentials;
+  readonly #dials: DialGuard;
+  readonly #onClose = new Set<() => void>();
+  readonly #sockets = new Set<experimental.SecureConnectResult['socket']>();
+  #closed = false;
 
   /** @param dials is told of each socket that has connected */
   constructor(inner: ChannelCredentials, dials: DialGuard) {
     super();
-    this.inner = inner;
-    this.dials = dials;
+    this.#inner = inner;
+    this.#dials = dials;
   }
 
   close(): void {
-    this.closed = true;
-    for (const endIfSilent of this.onClose) endIfSilent();
+    this.#closed = true;
+    for (const endIfSilent of this.#onClose) endIfSilent();
   }
 
   /** Drops the established connections, which grpc-js has no method for. */
   disconnect(): void {
-    for (const socket of this.sockets) socket.destroy();
+    for (const socket of this.#sockets) socket.destroy();
   }
 
   override _isSecure(): boolean {
-    return this.inner._isSecure();
+    return this.#inner._isSecure();
   }
 
   override _equals(other: ChannelCredentials): boolean {
@@ -53,19 +53,19 @@ export class HandshakeGuard extends ChannelCredentials {
   override _createSecureConnector(
     ...args: Parameters<ChannelCredentials['_createSecureConnector']>
   ): experimental.SecureConnector {
-    const connector = this.inner._createSecureConnector(...args);
+    const connector = this.#inner._createSecureConnector(...args);
     const connect = connector.connect.bind(connector);
-    connector.connect = (socket) => this.guard(socket, connect);
+    connector.connect = (socket) => this.#guard(socket, connect);
     return connector;
   }
 
-  private async guard(
+  async #guard(
     socket: Socket,
     connect: experimental.SecureConnector['connect'],
   ): Promise<experimental.SecureConnectResult> {
-    this.dials.onConnected(socket.remoteAddress);
+    this.#dials.onConnected(socket.remoteAddress);
     // grpc-js destroys the socket of an attempt that fails.
-    if (this.closed) throw new Error('the client is closed');
+    if (this.#closed) throw new Error('the client is closed');
     let result: experimental.SecureConnectResult | undefined;
     const endIfSilent = (): void => {
       if (result !== undefined && result.socket.bytesRead > 0) return;
@@ -73,14 +73,14 @@ export class HandshakeGuard extends ChannelCredentials {
       (result?.socket ?? socket).on('error', () => {}).destroy(new Error('the handshake did not finish'));
     };
     const timer = setTimeout(endIfSilent, HANDSHAKE_TIMEOUT_MS).unref();
-    this.onClose.add(endIfSilent);
+    this.#onClose.add(endIfSilent);
     socket.once('close', () => {
       clearTimeout(timer);
-      this.onClose.delete(endIfSilent);
-      if (result !== undefined) this.sockets.delete(result.socket);
+      this.#onClose.delete(endIfSilent);
+      if (result !== undefined) this.#sockets.delete(result.socket);
     });
     result = await connect(socket);
-    if (!socket.destroyed) this.sockets.add(result.socket);
+    if (!socket.destroyed) this.#sockets.add(result.socket);
     return result;
   }
 }

@@ -15,37 +15,37 @@ import type { WatchState } from './watch.ts';
 const { Range } = services['etcdserverpb.KV'];
 
 export class RestoreCheck {
-  private readonly rpc: RpcClient;
-  private readonly suspects = new Set<WatchState>();
-  private isRunning = false;
+  readonly #rpc: RpcClient;
+  readonly #suspects = new Set<WatchState>();
+  #isRunning = false;
 
   constructor(rpc: RpcClient) {
-    this.rpc = rpc;
+    this.#rpc = rpc;
   }
 
   /** Call it with the revision of each response that creates the watch or reports its progress. */
   observe(watch: WatchState, revision: bigint): void {
     if (revision >= watch.seenRevision) return;
-    this.suspects.add(watch);
-    if (!this.isRunning) void this.run();
+    this.#suspects.add(watch);
+    if (!this.#isRunning) void this.#run();
   }
 
   /** One read serves all the watches that are suspect when it begins. */
-  private async run(): Promise<void> {
-    this.isRunning = true;
-    while (!this.rpc.closed.aborted) {
-      for (const watch of this.suspects) if (watch.ended) this.suspects.delete(watch);
-      if (this.suspects.size === 0) break;
-      const seen = new Map(Array.from(this.suspects, (watch) => [watch, watch.seenRevision]));
-      const [first] = this.suspects;
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    while (!this.#rpc.closed.aborted) {
+      for (const watch of this.#suspects) if (watch.ended) this.#suspects.delete(watch);
+      if (this.#suspects.size === 0) break;
+      const seen = new Map(Array.from(this.#suspects, (watch) => [watch, watch.seenRevision]));
+      const [first] = this.#suspects;
       try {
         // Whoever may watch a key may also count it.
-        const { header } = await this.rpc.unary(Range, { key: first!.range.key, countOnly: true }, 'read');
+        const { header } = await this.#rpc.unary(Range, { key: first!.range.key, countOnly: true }, 'read');
         const revision = header?.revision ?? 0n;
         for (const [watch, seenRevision] of seen) {
-          this.suspects.delete(watch);
+          this.#suspects.delete(watch);
           if (revision >= seenRevision) continue;
-          this.rpc.highestRevision = revision;
+          this.#rpc.highestRevision = revision;
           const text = `the revision went back from ${seenRevision} to ${revision}, as after a restore`;
           const details = { header: toHeader(header), compactRevision: 0, fromServer: false };
           watch.fail(new WatchCanceledError('REVISION_WENT_BACKWARDS', text, details));
@@ -54,9 +54,9 @@ export class RestoreCheck {
         const error = asClientError(thrown);
         // Without an answer, the watch could not tell whether it misses events.
         if (isRefusal(error) && error.retry === 'no') first!.fail(error);
-        else await this.rpc.pause(undefined, defaults.watchBackoffMs.last).catch(() => {});
+        else await this.#rpc.pause(undefined, defaults.watchBackoffMs.last).catch(() => {});
       }
     }
-    this.isRunning = false;
+    this.#isRunning = false;
   }
 }

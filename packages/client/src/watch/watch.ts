@@ -100,19 +100,19 @@ export class WatchState implements Watch {
   /** Changes when the watch moves to a stream of another hub. */
   owner: WatchOwner;
 
-  private readonly options: WatchOptions;
-  private readonly queue: WatchBatch[] = [];
-  private queuedEvents = 0;
-  private queuedBytes = 0;
-  private fragments: wire.Event[] = [];
-  private waiting: {
+  readonly #options: WatchOptions;
+  readonly #queue: WatchBatch[] = [];
+  #queuedEvents = 0;
+  #queuedBytes = 0;
+  #fragments: wire.Event[] = [];
+  #waiting: {
     resolve: (result: IteratorResult<WatchBatch>) => void;
     reject: (error: Error) => void;
   } | null = null;
-  private end: { error: ClientError | null } | null = null;
-  private readonly settleCreated: { resolve: (header: Header) => void; reject: (error: Error) => void };
-  private established = false;
-  private establishTimer: Timer | undefined;
+  #end: { error: ClientError | null } | null = null;
+  readonly #settleCreated: { resolve: (header: Header) => void; reject: (error: Error) => void };
+  #established = false;
+  #establishTimer: Timer | undefined;
 
   constructor(
     selector: KeySelector,
@@ -122,29 +122,29 @@ export class WatchState implements Watch {
     clock: Clock,
   ) {
     this.range = copyRange(selector);
-    this.options = options;
+    this.#options = options;
     this.owner = owner;
     this.next = BigInt(checkInt64(options.startRevision ?? 0));
     const { promise, resolve, reject } = Promise.withResolvers<Header>();
     this.created = promise.catch(rethrow);
-    this.settleCreated = { resolve, reject };
+    this.#settleCreated = { resolve, reject };
     // Awaiting `created` is optional, because the iterator reports the same failure.
     this.created.catch(() => {});
     if (Number.isFinite(establishTimeoutMs))
-      this.establishTimer = clock.setTimer(establishTimeoutMs, () =>
+      this.#establishTimer = clock.setTimer(establishTimeoutMs, () =>
         this.fail(timedOut('the watch could not be created in time', this.owner.obstacle())),
       );
-    options.signal?.addEventListener('abort', this.onAbort, { once: true });
-    if (options.signal?.aborted) soon(this.onAbort);
+    options.signal?.addEventListener('abort', this.#onAbort, { once: true });
+    if (options.signal?.aborted) soon(this.#onAbort);
   }
 
   get ended(): boolean {
-    return this.end !== null;
+    return this.#end !== null;
   }
 
   /** The request that creates or resumes this watch at `next`. */
   createRequest(): wire.Init<wire.WatchCreateRequest> {
-    const { previous, without, progress, fragment } = this.options;
+    const { previous, without, progress, fragment } = this.#options;
     const filter = without === 'puts' ? Filter.NOPUT : Filter.NODELETE;
     return {
       key: this.range.key,
@@ -159,13 +159,13 @@ export class WatchState implements Watch {
 
   /** The server has accepted the watch, for the first time or again. */
   onCreated(header: wire.ResponseHeader | undefined): void {
-    this.establishTimer?.cancel();
-    this.fragments = [];
-    this.see(header);
+    this.#establishTimer?.cancel();
+    this.#fragments = [];
+    this.#see(header);
     if (this.next === 0n) this.next = (header?.revision ?? 0n) + 1n;
-    if (this.established) return;
-    this.established = true;
-    this.settleCreated.resolve(toHeader(header));
+    if (this.#established) return;
+    this.#established = true;
+    this.#settleCreated.resolve(toHeader(header));
   }
 
   /** Whether events up to `revision` may still be due. */
@@ -175,49 +175,49 @@ export class WatchState implements Watch {
 
   /** A message with events, or a progress report. @returns false when the watch has to be paused */
   onResponse(response: wire.WatchResponse): boolean {
-    if (this.end !== null) return true;
-    this.see(response.header);
+    if (this.#end !== null) return true;
+    this.#see(response.header);
     if (response.events.length === 0) {
-      this.advance((response.header?.revision ?? 0n) + 1n);
-      return this.push({ header: toHeader(response.header), events: [] }, 0);
+      this.#advance((response.header?.revision ?? 0n) + 1n);
+      return this.#push({ header: toHeader(response.header), events: [] }, 0);
     }
     // Drop events that were already delivered before a reconnection.
     for (const event of response.events)
-      if ((event.kv?.modRevision ?? 0n) >= this.next) this.fragments.push(event);
+      if ((event.kv?.modRevision ?? 0n) >= this.next) this.#fragments.push(event);
     if (response.fragment) return true;
-    const events = this.fragments;
-    this.fragments = [];
+    const events = this.#fragments;
+    this.#fragments = [];
     const last = events.at(-1);
     if (last === undefined) return true;
-    this.advance((last.kv?.modRevision ?? 0n) + 1n);
+    this.#advance((last.kv?.modRevision ?? 0n) + 1n);
     let bytes = 0;
     for (const { kv, prevKv } of events)
       bytes += (kv?.key.length ?? 0) + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
-    return this.push({ header: toHeader(response.header), events: events.map(toEvent) }, bytes);
+    return this.#push({ header: toHeader(response.header), events: events.map(toEvent) }, bytes);
   }
 
   /** Ends the iteration: with an error once everything queued was read, or cleanly. */
   fail(error: ClientError | null): void {
-    if (this.end !== null) return;
-    this.end = { error };
-    this.establishTimer?.cancel();
-    this.options.signal?.removeEventListener('abort', this.onAbort);
-    this.settleCreated.reject(error ?? localError('CANCELLED', 'the watch was cancelled'));
+    if (this.#end !== null) return;
+    this.#end = { error };
+    this.#establishTimer?.cancel();
+    this.#options.signal?.removeEventListener('abort', this.#onAbort);
+    this.#settleCreated.reject(error ?? localError('CANCELLED', 'the watch was cancelled'));
     this.owner.remove(this);
-    const waiting = this.waiting;
-    this.waiting = null;
+    const waiting = this.#waiting;
+    this.#waiting = null;
     if (error) waiting?.reject(error);
     else waiting?.resolve({ done: true, value: undefined });
   }
 
   cancel(): void {
-    this.queue.length = 0;
+    this.#queue.length = 0;
     this.fail(null);
   }
 
   [Symbol.asyncIterator](): AsyncIterator<WatchBatch> {
     return {
-      next: () => this.take().catch(rethrow),
+      next: () => this.#take().catch(rethrow),
       return: () => {
         this.cancel();
         return Promise.resolve({ done: true, value: undefined });
@@ -234,51 +234,51 @@ export class WatchState implements Watch {
     return Promise.resolve();
   }
 
-  private readonly onAbort = (): void => {
-    this.queue.length = 0;
-    this.fail(localError('CANCELLED', 'the watch was cancelled', this.options.signal?.reason));
+  readonly #onAbort = (): void => {
+    this.#queue.length = 0;
+    this.fail(localError('CANCELLED', 'the watch was cancelled', this.#options.signal?.reason));
   };
 
-  private see(header: wire.ResponseHeader | undefined): void {
+  #see(header: wire.ResponseHeader | undefined): void {
     if (header && header.revision > this.seenRevision) this.seenRevision = header.revision;
   }
 
-  private advance(revision: bigint): void {
+  #advance(revision: bigint): void {
     if (revision > this.next) this.next = revision;
   }
 
-  private push(batch: WatchBatch, bytes: number): boolean {
-    if (this.waiting) {
-      const { resolve } = this.waiting;
-      this.waiting = null;
+  #push(batch: WatchBatch, bytes: number): boolean {
+    if (this.#waiting) {
+      const { resolve } = this.#waiting;
+      this.#waiting = null;
       resolve({ done: false, value: batch });
       return true;
     }
-    this.queue.push(batch);
-    this.queuedEvents += Math.max(1, batch.events.length);
-    this.queuedBytes += bytes;
-    return this.queuedEvents < defaults.watchBufferEvents && this.queuedBytes < defaults.watchBufferBytes;
+    this.#queue.push(batch);
+    this.#queuedEvents += Math.max(1, batch.events.length);
+    this.#queuedBytes += bytes;
+    return this.#queuedEvents < defaults.watchBufferEvents && this.#queuedBytes < defaults.watchBufferBytes;
   }
 
-  private take(): Promise<IteratorResult<WatchBatch>> {
-    const batch = this.queue.shift();
+  #take(): Promise<IteratorResult<WatchBatch>> {
+    const batch = this.#queue.shift();
     if (batch) {
-      if (this.queue.length === 0) {
-        this.queuedEvents = 0;
-        this.queuedBytes = 0;
-        if (this.paused && this.end === null) this.owner.resume(this);
+      if (this.#queue.length === 0) {
+        this.#queuedEvents = 0;
+        this.#queuedBytes = 0;
+        if (this.paused && this.#end === null) this.owner.resume(this);
       }
       return Promise.resolve({ done: false, value: batch });
     }
-    if (this.end?.error) {
-      const { error } = this.end;
-      this.end = { error: null };
+    if (this.#end?.error) {
+      const { error } = this.#end;
+      this.#end = { error: null };
       return Promise.reject(error);
     }
-    if (this.end) return Promise.resolve({ done: true, value: undefined });
-    if (this.waiting) return Promise.reject(new TypeError('a watch has one reader at a time'));
+    if (this.#end) return Promise.resolve({ done: true, value: undefined });
+    if (this.#waiting) return Promise.reject(new TypeError('a watch has one reader at a time'));
     return new Promise((resolve, reject) => {
-      this.waiting = { resolve, reject };
+      this.#waiting = { resolve, reject };
     });
   }
 }

@@ -41,50 +41,50 @@ export const gatewayTransport: Transport = (...args) => new GatewayChannel(...ar
 class GatewayChannel implements Channel {
   state: ChannelState = 'idle';
   failure = '';
-  private readonly endpoint: string;
-  private readonly settings: Settings;
-  private readonly onStateChange: () => void;
+  readonly #endpoint: string;
+  readonly #settings: Settings;
+  readonly #onStateChange: () => void;
   /** Without a slash at its end. */
-  private readonly baseUrl: string;
-  private readonly streams = new Set<GatewayStream>();
-  private readonly closing = new AbortController();
+  readonly #baseUrl: string;
+  readonly #streams = new Set<GatewayStream>();
+  readonly #closing = new AbortController();
   /** On the clock of `performance.now()`; Infinity during an attempt. */
-  private nextAttemptMs = 0;
-  private backoffMs = BACKOFF_MS.first;
+  #nextAttemptMs = 0;
+  #backoffMs = BACKOFF_MS.first;
   /** From the last answer to `GET /version`. */
-  private version = '';
-  private pings: ReturnType<typeof setInterval> | undefined;
+  #version = '';
+  #pings: ReturnType<typeof setInterval> | undefined;
 
   constructor(endpoint: string, settings: Settings, onStateChange: () => void) {
     const { kind, place, secure } = parseAddress(endpoint, settings.tls !== undefined);
     if (kind !== 'tcp') throw new TypeError(`a browser cannot connect to ${endpoint}`);
     if (Object.values(settings.tls ?? {}).some((value) => value !== undefined))
       throw new TypeError('a browser chooses certificates itself, so `tls` must be empty');
-    this.endpoint = endpoint;
-    this.settings = settings;
-    this.onStateChange = onStateChange;
+    this.#endpoint = endpoint;
+    this.#settings = settings;
+    this.#onStateChange = onStateChange;
     // A proxy may serve the gateway under a path.
     const path = endpoint.slice(endpoint.indexOf(place) + place.length).match(/^\/.*/)?.[0] ?? '';
-    this.baseUrl = `${secure ? 'https' : 'http'}://${place}${path.replace(/\/$/, '')}`;
+    this.#baseUrl = `${secure ? 'https' : 'http'}://${place}${path.replace(/\/$/, '')}`;
   }
 
   connect(): void {
-    if (this.state === 'connected' || this.closing.signal.aborted || performance.now() < this.nextAttemptMs)
+    if (this.state === 'connected' || this.#closing.signal.aborted || performance.now() < this.#nextAttemptMs)
       return;
-    this.nextAttemptMs = Number.POSITIVE_INFINITY;
-    if (this.state === 'idle') this.setState('connecting');
-    void this.probe(this.settings.connectTimeoutMs).then((failure) => {
+    this.#nextAttemptMs = Number.POSITIVE_INFINITY;
+    if (this.state === 'idle') this.#setState('connecting');
+    void this.#probe(this.#settings.connectTimeoutMs).then((failure) => {
       this.failure = failure ?? '';
-      this.backoffMs = failure === null ? BACKOFF_MS.first : Math.min(2 * this.backoffMs, BACKOFF_MS.last);
-      this.nextAttemptMs = performance.now() + this.backoffMs;
-      this.setState(failure === null ? 'connected' : 'failed');
+      this.#backoffMs = failure === null ? BACKOFF_MS.first : Math.min(2 * this.#backoffMs, BACKOFF_MS.last);
+      this.#nextAttemptMs = performance.now() + this.#backoffMs;
+      this.#setState(failure === null ? 'connected' : 'failed');
     });
   }
 
   unary({ path }: Method, request: Uint8Array, head: CallHead, listener: UnaryListener): Cancellable {
     const aborter = new AbortController();
     const { signal } = aborter;
-    this.call(this.methodOf(path), request, head, signal).then(
+    this.#call(this.#methodOf(path), request, head, signal).then(
       (response) => signal.aborted || listener.onResponse(response),
       (error: unknown) => signal.aborted || listener.onError(asClientError(error)),
     );
@@ -92,49 +92,49 @@ class GatewayChannel implements Channel {
   }
 
   stream({ path }: Method, head: CallHead, listener: StreamListener): ChannelStream {
-    const method = this.methodOf(path);
-    if (path === WATCH && head.token !== undefined && refusesBearer(this.version)) {
-      const cause = `etcd ${this.version} takes no token from a browser's WebSocket`;
+    const method = this.#methodOf(path);
+    if (path === WATCH && head.token !== undefined && refusesBearer(this.#version)) {
+      const cause = `etcd ${this.#version} takes no token from a browser's WebSocket`;
       throw fromStatus(
         GrpcStatus.UNIMPLEMENTED,
         `${cause}: a watch with authentication needs 3.5.32, 3.6.13 or later`,
       );
     }
     const host: StreamHost = {
-      post: (body, signal) => this.post(method, body, head, signal),
+      post: (body, signal) => this.#post(method, body, head, signal),
       // A page cannot set the headers of a WebSocket.
       openSocket: () =>
         new WebSocket(
-          this.urlOf(method, head).replace(/^http/, 'ws'),
+          this.#urlOf(method, head).replace(/^http/, 'ws'),
           head.token === undefined ? [] : ['Bearer', head.token],
         ),
-      onNetworkError: (cause, wasSent) => this.onNetworkError(cause, wasSent),
+      onNetworkError: (cause, wasSent) => this.#onNetworkError(cause, wasSent),
     };
     const stream = new (method.requestStream ? SocketStream : FetchStream)(method, host, listener);
-    this.streams.add(stream);
-    this.pings ??= setInterval(() => void this.ping(), this.settings.keepaliveTimeMs);
+    this.#streams.add(stream);
+    this.#pings ??= setInterval(() => void this.#ping(), this.#settings.keepaliveTimeMs);
     stream.signal.addEventListener('abort', () => {
-      this.streams.delete(stream);
-      if (this.streams.size > 0) return;
-      clearInterval(this.pings);
-      this.pings = undefined;
+      this.#streams.delete(stream);
+      if (this.#streams.size > 0) return;
+      clearInterval(this.#pings);
+      this.#pings = undefined;
     });
     return stream;
   }
 
   close(): void {
-    this.closing.abort();
-    queueMicrotask(() => this.endStreams(localError('CONNECTION_LOST', 'the endpoint is no longer used')));
+    this.#closing.abort();
+    queueMicrotask(() => this.#endStreams(localError('CONNECTION_LOST', 'the endpoint is no longer used')));
   }
 
-  private methodOf(path: string): GatewayMethod {
+  #methodOf(path: string): GatewayMethod {
     const method = gatewayMethod(path);
     if (method === undefined)
       throw fromStatus(GrpcStatus.UNIMPLEMENTED, `the gateway has no route for ${path}`);
     return method;
   }
 
-  private async call(
+  async #call(
     method: GatewayMethod,
     request: Uint8Array,
     head: CallHead,
@@ -144,32 +144,32 @@ class GatewayChannel implements Channel {
     let response: Response;
     let text: string;
     try {
-      response = await this.post(method, body, head, signal);
+      response = await this.#post(method, body, head, signal);
       text = await response.text();
     } catch (cause) {
-      throw signal.aborted ? cause : this.onNetworkError(cause, true);
+      throw signal.aborted ? cause : this.#onNetworkError(cause, true);
     }
     if (!response.ok) throw httpError(response.status, text);
     return responseBytes(method, text);
   }
 
-  private post(method: GatewayMethod, body: string, head: CallHead, signal: AbortSignal): Promise<Response> {
+  #post(method: GatewayMethod, body: string, head: CallHead, signal: AbortSignal): Promise<Response> {
     const headers = { 'content-type': 'application/json', ...(head.token && { authorization: head.token }) };
-    return fetch(this.urlOf(method, head), { method: 'POST', headers, body, signal, redirect: 'error' });
+    return fetch(this.#urlOf(method, head), { method: 'POST', headers, body, signal, redirect: 'error' });
   }
 
   /** etcd ignores the query. Its header for this is not among those that other origins may send. */
-  private urlOf({ route }: GatewayMethod, { requireLeader }: CallHead): string {
-    return `${this.baseUrl}${route}${requireLeader ? '?hasleader=true' : ''}`;
+  #urlOf({ route }: GatewayMethod, { requireLeader }: CallHead): string {
+    return `${this.#baseUrl}${route}${requireLeader ? '?hasleader=true' : ''}`;
   }
 
   /** @returns why the endpoint does not answer, or null */
-  private async probe(timeoutMs: number): Promise<string | null> {
-    const signal = AbortSignal.any([this.closing.signal, AbortSignal.timeout(timeoutMs)]);
+  async #probe(timeoutMs: number): Promise<string | null> {
+    const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(timeoutMs)]);
     try {
-      const response = await fetch(`${this.baseUrl}/version`, { signal, cache: 'no-store' });
+      const response = await fetch(`${this.#baseUrl}/version`, { signal, cache: 'no-store' });
       const text = await response.text();
-      this.version = /"etcdserver":"([^"]*)"/.exec(text)?.[1] ?? '';
+      this.#version = /"etcdserver":"([^"]*)"/.exec(text)?.[1] ?? '';
       return response.ok ? null : httpError(response.status, text).message;
     } catch (error) {
       if (signal.aborted) return 'no answer in time';
@@ -178,26 +178,26 @@ class GatewayChannel implements Channel {
     }
   }
 
-  private async ping(): Promise<void> {
-    const failure = await this.probe(this.settings.keepaliveTimeoutMs);
-    if (failure !== null) this.endStreams(this.onNetworkError(new Error(failure), true));
+  async #ping(): Promise<void> {
+    const failure = await this.#probe(this.#settings.keepaliveTimeoutMs);
+    if (failure !== null) this.#endStreams(this.#onNetworkError(new Error(failure), true));
   }
 
-  private endStreams(error: ClientError): void {
-    for (const stream of [...this.streams]) stream.finish(error);
+  #endStreams(error: ClientError): void {
+    for (const stream of [...this.#streams]) stream.finish(error);
   }
 
-  private onNetworkError(cause: unknown, wasSent: boolean): ClientError {
-    if (this.state === 'connected') this.setState('idle');
+  #onNetworkError(cause: unknown, wasSent: boolean): ClientError {
+    if (this.state === 'connected') this.#setState('idle');
     const reason = asClientError(cause).message;
     return wasSent
       ? localError('CONNECTION_LOST', reason, cause)
-      : connectionFailed([{ endpoint: this.endpoint, reason }]);
+      : connectionFailed([{ endpoint: this.#endpoint, reason }]);
   }
 
-  private setState(state: ChannelState): void {
+  #setState(state: ChannelState): void {
     if (this.state === state) return;
     this.state = state;
-    queueMicrotask(this.onStateChange);
+    queueMicrotask(this.#onStateChange);
   }
 }

@@ -21,14 +21,14 @@ export abstract class GatewayStream implements ChannelStream {
   readonly signal: AbortSignal;
   protected readonly method: GatewayMethod;
   protected readonly host: StreamHost;
-  private readonly listener: StreamListener;
-  private readonly aborter = new AbortController();
+  readonly #listener: StreamListener;
+  readonly #aborter = new AbortController();
 
   constructor(method: GatewayMethod, host: StreamHost, listener: StreamListener) {
     this.method = method;
     this.host = host;
-    this.listener = listener;
-    this.signal = this.aborter.signal;
+    this.#listener = listener;
+    this.signal = this.#aborter.signal;
   }
 
   abstract send(request: Uint8Array): void;
@@ -37,19 +37,19 @@ export abstract class GatewayStream implements ChannelStream {
   resume(): void {}
 
   cancel(): void {
-    this.aborter.abort();
+    this.#aborter.abort();
   }
 
   finish(error: ClientError | null): void {
     if (this.signal.aborted) return;
     this.cancel();
-    this.listener.onEnd(error);
+    this.#listener.onEnd(error);
   }
 
   protected onLine(line: string): void {
     if (this.signal.aborted || line.trim() === '') return;
     try {
-      this.listener.onMessage(lineBytes(this.method, line));
+      this.#listener.onMessage(lineBytes(this.method, line));
     } catch (error) {
       this.finish(asClientError(error));
     }
@@ -57,54 +57,54 @@ export abstract class GatewayStream implements ChannelStream {
 }
 
 export class SocketStream extends GatewayStream {
-  private readonly socket: WebSocket;
+  readonly #socket: WebSocket;
   /** Null once the socket has opened. */
-  private unsent: string[] | null = [];
+  #unsent: string[] | null = [];
 
   constructor(method: GatewayMethod, host: StreamHost, listener: StreamListener) {
     super(method, host, listener);
     const socket = host.openSocket();
-    this.socket = socket;
+    this.#socket = socket;
     this.signal.addEventListener('abort', () => socket.close());
     socket.addEventListener('open', () => {
-      for (const text of this.unsent!) socket.send(text);
-      this.unsent = null;
+      for (const text of this.#unsent!) socket.send(text);
+      this.#unsent = null;
     });
     socket.addEventListener('message', ({ data }) => this.onLine(String(data)));
     socket.addEventListener('close', ({ code }) => {
       if (this.signal.aborted) return;
       const cause = new Error(`the WebSocket closed with code ${code}`);
-      this.finish(code === NORMAL_CLOSURE ? null : host.onNetworkError(cause, this.unsent === null));
+      this.finish(code === NORMAL_CLOSURE ? null : host.onNetworkError(cause, this.#unsent === null));
     });
   }
 
   send(request: Uint8Array): void {
     const text = requestText(this.method, request);
-    if (this.unsent) this.unsent.push(text);
-    else if (this.socket.readyState === WebSocket.OPEN) this.socket.send(text);
+    if (this.#unsent) this.#unsent.push(text);
+    else if (this.#socket.readyState === WebSocket.OPEN) this.#socket.send(text);
   }
 }
 
 export class FetchStream extends GatewayStream {
-  private paused: PromiseWithResolvers<void> | null = null;
+  #paused: PromiseWithResolvers<void> | null = null;
 
   send(request: Uint8Array): void {
-    this.read(requestText(this.method, request)).then(
+    this.#read(requestText(this.method, request)).then(
       (error) => this.finish(error),
       (cause: unknown) => this.signal.aborted || this.finish(this.host.onNetworkError(cause, true)),
     );
   }
 
   override pause(): void {
-    this.paused ??= Promise.withResolvers();
+    this.#paused ??= Promise.withResolvers();
   }
 
   override resume(): void {
-    this.paused?.resolve();
-    this.paused = null;
+    this.#paused?.resolve();
+    this.#paused = null;
   }
 
-  private async read(body: string): Promise<ClientError | null> {
+  async #read(body: string): Promise<ClientError | null> {
     const response = await this.host.post(body, this.signal);
     if (!response.ok) return httpError(response.status, await response.text());
     const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
@@ -114,7 +114,7 @@ export class FetchStream extends GatewayStream {
       lines[0] = rest + lines[0];
       rest = lines.pop()!;
       for (const line of lines) this.onLine(line);
-      await this.paused?.promise;
+      await this.#paused?.promise;
     }
     this.onLine(rest);
     return null;

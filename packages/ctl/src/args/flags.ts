@@ -24,18 +24,18 @@ export class FlagError extends Error {
 
 /** Typed access to flag values. Reading an undeclared flag is a programming error. */
 export class FlagValues {
-  private readonly specs: FlagSpecs;
-  private readonly given: Map<string, string>;
+  readonly #specs: FlagSpecs;
+  readonly #given: Map<string, string>;
 
   constructor(specs: FlagSpecs, given: Map<string, string>) {
-    this.specs = specs;
-    this.given = given;
-    for (const [name, text] of given) this.check(name, text);
+    this.#specs = specs;
+    this.#given = given;
+    for (const [name, text] of given) this.#check(name, text);
   }
 
   /** Whether it was on the command line or in the environment. */
   has(name: string): boolean {
-    return this.given.has(name);
+    return this.#given.has(name);
   }
 
   bool(name: string): boolean {
@@ -62,13 +62,13 @@ export class FlagValues {
 
   /** As it was given, or its default. */
   text(name: string): string {
-    const spec = this.specs[name];
+    const spec = this.#specs[name];
     if (!spec) throw new TypeError(`flag --${name} is not declared`);
-    return this.given.get(name) ?? spec.default;
+    return this.#given.get(name) ?? spec.default;
   }
 
-  private check(name: string, text: string): void {
-    const spec = this.specs[name];
+  #check(name: string, text: string): void {
+    const spec = this.#specs[name];
     try {
       if (spec?.type === 'bool') parseBool(text);
       else if (spec?.type === 'int') parseFlagInt64(text);

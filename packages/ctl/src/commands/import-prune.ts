@@ -4,20 +4,21 @@ import type { Listing } from '../output/listing.ts';
 import { listChange } from './diff.ts';
 
 export class Pruner {
-  private readonly prefix: Uint8Array;
+  readonly #prefix: Uint8Array;
   /** The file's keys under the prefix, in hexadecimal. */
-  private readonly wanted = new Set<string>();
+  readonly #wanted = new Set<string>();
 
   constructor(prefix: Uint8Array) {
-    this.prefix = prefix;
+    this.#prefix = prefix;
   }
 
   get wantsNothing(): boolean {
-    return this.wanted.size === 0;
+    return this.#wanted.size === 0;
   }
 
   keep(key: Uint8Array): void {
-    if (Buffer.compare(key.subarray(0, this.prefix.length), this.prefix) === 0) this.wanted.add(key.toHex());
+    if (Buffer.compare(key.subarray(0, this.#prefix.length), this.#prefix) === 0)
+      this.#wanted.add(key.toHex());
   }
 
   /**
@@ -25,7 +26,8 @@ export class Pruner {
    * written in between is somebody's new work, and is left out.
    */
   async surplus(client: Client, options: { keysOnly: boolean }): Promise<AsyncIterable<KeyValue>> {
-    const [range, { wanted }] = [prefix(this.prefix), this];
+    const range = prefix(this.#prefix);
+    const wanted = this.#wanted;
     const { revision } = (await client.kv.range(range, { countOnly: true })).header;
     return (async function* () {
       for await (const kv of client.kv.scan(range, options))

@@ -56,8 +56,8 @@ export abstract class DispatchedCall implements CallContext {
   declare protected readonly id: number;
   /** Answered or cancelled. */
   declare protected ended: boolean;
-  declare private cancelReason: CancelReason | null;
-  declare private cancelListeners: ((reason: CancelReason) => void)[] | null;
+  declare protected cancelReason: CancelReason | null;
+  declare protected cancelListeners: ((reason: CancelReason) => void)[] | null;
 
   constructor(
     link: DispatchLink,

@@ -68,15 +68,15 @@ function corsOrigins(text: string): string[] {
 export class Settings {
   /** The configuration file that the values come from, if any. */
   readonly file: string | null;
-  private readonly given: ReadonlyMap<string, FlagValue>;
+  readonly #given: ReadonlyMap<string, FlagValue>;
 
   constructor(given: ReadonlyMap<string, FlagValue>, file: string | null = null) {
     this.file = file;
-    this.given = given;
+    this.#given = given;
   }
 
   isGiven(name: FlagName): boolean {
-    return this.given.has(name);
+    return this.#given.has(name);
   }
 
   string(name: FlagName<'string' | 'choice'>): string {
@@ -102,7 +102,7 @@ export class Settings {
   /** Flags whose value differs from the default. */
   changed(): Flag[] {
     return FLAGS.filter((flag) => {
-      const value = this.given.get(flag.name);
+      const value = this.#given.get(flag.name);
       return value !== undefined && !sameValue(value, parseValue(flag, flag.defaultText));
     });
   }
@@ -122,7 +122,7 @@ export class Settings {
 
   value(name: FlagName): FlagValue {
     const flag = findFlag(name)!;
-    return this.given.get(name) ?? parseValue(flag, flag.defaultText);
+    return this.#given.get(name) ?? parseValue(flag, flag.defaultText);
   }
 }
 

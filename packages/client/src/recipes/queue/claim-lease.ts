@@ -26,59 +26,59 @@ interface Listener {
 export class Renewal {
   /** Also true once the lease is lost. */
   isStopped = false;
-  private readonly steps: StepRunner;
-  private readonly clock: UpkeepClock;
-  private readonly kept: Disposable | undefined;
-  private readonly lease: bigint;
-  private readonly ttlMs: number;
-  private readonly listener: Listener;
-  private next: Timer | undefined;
-  private deadline: Timer | undefined;
-  private renewedMs = Number.NEGATIVE_INFINITY;
+  readonly #steps: StepRunner;
+  readonly #clock: UpkeepClock;
+  readonly #kept: Disposable | undefined;
+  readonly #lease: bigint;
+  readonly #ttlMs: number;
+  readonly #listener: Listener;
+  #next: Timer | undefined;
+  #deadline: Timer | undefined;
+  #renewedMs = Number.NEGATIVE_INFINITY;
 
   /** @param askedMs when the lease was asked for, which is no later than its time began */
   constructor(steps: StepRunner, lease: bigint, ttlSec: number, askedMs: number, listener: Listener) {
-    this.steps = steps;
-    this.clock = upkeepOf(steps.clock);
-    this.kept = this.clock.keep?.(lease);
-    this.lease = lease;
-    this.ttlMs = 1000 * ttlSec;
-    this.listener = listener;
-    this.extendFrom(convertTime(askedMs, steps.clock, this.clock));
-    this.schedule();
+    this.#steps = steps;
+    this.#clock = upkeepOf(steps.clock);
+    this.#kept = this.#clock.keep?.(lease);
+    this.#lease = lease;
+    this.#ttlMs = 1000 * ttlSec;
+    this.#listener = listener;
+    this.#extendFrom(convertTime(askedMs, steps.clock, this.#clock));
+    this.#schedule();
   }
 
   stop(): void {
     this.isStopped = true;
-    this.kept?.[Symbol.dispose]();
-    this.next?.cancel();
-    this.deadline?.cancel();
+    this.#kept?.[Symbol.dispose]();
+    this.#next?.cancel();
+    this.#deadline?.cancel();
   }
 
-  private schedule(): void {
-    this.next = this.clock.setTimer(Math.min(this.ttlMs / 3, MAX_RENEWAL_MS), () => void this.renew());
+  #schedule(): void {
+    this.#next = this.#clock.setTimer(Math.min(this.#ttlMs / 3, MAX_RENEWAL_MS), () => void this.#renew());
   }
 
-  private async renew(): Promise<void> {
-    const askedMs = this.clock.monotonicMs();
-    this.schedule();
+  async #renew(): Promise<void> {
+    const askedMs = this.#clock.monotonicMs();
+    this.#schedule();
     // After an error, the next renewal may still come in time.
-    const isRenewed = await renew(this.steps.client, this.lease).catch(() => null);
+    const isRenewed = await renew(this.#steps.client, this.#lease).catch(() => null);
     if (this.isStopped || isRenewed === null) return;
-    if (!isRenewed) return this.lose();
-    this.extendFrom(askedMs);
-    this.listener.onRenewed();
+    if (!isRenewed) return this.#lose();
+    this.#extendFrom(askedMs);
+    this.#listener.onRenewed();
   }
 
-  private extendFrom(askedMs: number): void {
-    const { clock } = this;
-    this.renewedMs = Math.max(this.renewedMs, askedMs);
-    this.deadline?.cancel();
-    this.deadline = clock.setTimer(this.renewedMs + this.ttlMs - clock.monotonicMs(), () => this.lose());
+  #extendFrom(askedMs: number): void {
+    const clock = this.#clock;
+    this.#renewedMs = Math.max(this.#renewedMs, askedMs);
+    this.#deadline?.cancel();
+    this.#deadline = clock.setTimer(this.#renewedMs + this.#ttlMs - clock.monotonicMs(), () => this.#lose());
   }
 
-  private lose(): void {
+  #lose(): void {
     this.stop();
-    this.listener.onLost();
+    this.#listener.onLost();
   }
 }

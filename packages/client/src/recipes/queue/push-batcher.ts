@@ -22,32 +22,32 @@ export function newIdsOf({ ids, known }: Pick<StepResult, 'ids' | 'known'>): (st
 }
 
 export class PushBatcher {
-  private readonly steps: StepRunner;
-  private batch: Pending[] = [];
-  private bytes = 0;
+  readonly #steps: StepRunner;
+  #batch: Pending[] = [];
+  #bytes = 0;
 
   constructor(steps: StepRunner) {
-    this.steps = steps;
+    this.#steps = steps;
   }
 
   /** @returns the item's id, or null if that was known */
   add(push: Push): Promise<string | null> {
     const pending = { push, ...Promise.withResolvers<string | null>() };
-    if (this.batch.length === MAX_PUSHES || this.bytes + push.value.length > MAX_BYTES) this.flush();
-    if (this.batch.push(pending) === 1) void Promise.resolve().then(() => this.flush());
-    this.bytes += push.value.length;
+    if (this.#batch.length === MAX_PUSHES || this.#bytes + push.value.length > MAX_BYTES) this.#flush();
+    if (this.#batch.push(pending) === 1) void Promise.resolve().then(() => this.#flush());
+    this.#bytes += push.value.length;
     return pending.promise;
   }
 
-  private flush(): void {
-    if (this.batch.length > 0) void this.send(this.batch);
-    this.batch = [];
-    this.bytes = 0;
+  #flush(): void {
+    if (this.#batch.length > 0) void this.#send(this.#batch);
+    this.#batch = [];
+    this.#bytes = 0;
   }
 
-  private async send(batch: readonly Pending[]): Promise<void> {
+  async #send(batch: readonly Pending[]): Promise<void> {
     try {
-      const { steps } = this;
+      const steps = this.#steps;
       const pushes = batch.map(({ push }) => push);
       const ids = newIdsOf(await tracedBatch(steps.tracer, pushes, () => steps.run({ pushes })));
       for (const [at, { resolve }] of batch.entries()) resolve(ids[at] ?? null);
@@ -55,7 +55,7 @@ export class PushBatcher {
       const isKnown = error instanceof ClientError;
       // A quota may have room for some of them.
       if (batch.length > 1 && isKnown && !error.outcomeUnknown && !isOutage(error))
-        for (const each of batch) void this.send([each]);
+        for (const each of batch) void this.#send([each]);
       else for (const { reject } of batch) reject(isKnown ? forCaller(error) : error);
     }
   }

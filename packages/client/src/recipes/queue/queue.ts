@@ -149,10 +149,10 @@ function wholeNumber(min: number, max: number): Rule {
  */
 export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes : Value> {
   readonly name: string;
-  private readonly steps: StepRunner;
-  private readonly storesResults: boolean;
-  private readonly batcher: PushBatcher;
-  private readonly format: ValueFormat<Value, Input> | null;
+  readonly #steps: StepRunner;
+  readonly #storesResults: boolean;
+  readonly #batcher: PushBatcher;
+  readonly #format: ValueFormat<Value, Input> | null;
 
   constructor(client: RecipeClient, name: string, options: QueueOptions<Value, Input> = {}) {
     const {
@@ -161,10 +161,10 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
       results = false,
     } = checkOptions(options, { results: is.boolean, ...FORMAT_RULES });
     this.name = name;
-    this.storesResults = results;
-    this.steps = new StepRunner(client, name);
-    this.batcher = new PushBatcher(this.steps);
-    this.format = (schema ?? codec) === undefined ? null : new ValueFormat(options);
+    this.#storesResults = results;
+    this.#steps = new StepRunner(client, name);
+    this.#batcher = new PushBatcher(this.#steps);
+    this.#format = (schema ?? codec) === undefined ? null : new ValueFormat(options);
   }
 
   /**
@@ -175,7 +175,7 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
   push(value: Input, options?: PushOptions): Promise<string | null>;
   async push(value: Input, options: PushOptions = {}): Promise<string | null> {
     const { id, ...others } = checkOptions(options, PUSH_RULES);
-    return (await this.pushAll([value], id === undefined ? undefined : [id], others))[0] ?? null;
+    return (await this.#pushAll([value], id === undefined ? undefined : [id], others))[0] ?? null;
   }
 
   /** Pushes up to 1,000 values in their order with one write, so that either all arrive or none. */
@@ -191,7 +191,7 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
       throw localError('INVALID_ARGUMENT', `expected an array of at most ${MAX_PUSHES} values`);
     if (ids !== undefined && ids.length !== values.length)
       throw localError('INVALID_ARGUMENT', 'ids: expected one for each value');
-    return values.length === 0 ? [] : this.pushAll(values, ids, others);
+    return values.length === 0 ? [] : this.#pushAll(values, ids, others);
   }
 
   /**
@@ -202,14 +202,14 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
    */
   async consume(handler: (job: Job<Value>) => unknown, options: ConsumeOptions<Value> = {}): Promise<void> {
     if (typeof handler !== 'function') throw localError('INVALID_ARGUMENT', 'the handler must be a function');
-    const { format } = this;
+    const format = this.#format;
     return new Worker<Value>({
-      steps: this.steps,
-      storesResults: this.storesResults,
+      steps: this.#steps,
+      storesResults: this.#storesResults,
       settings: settingsOf(options),
       handle: handler,
       parse: format && ((id, bytes) => format.parse(id, bytes)),
-      ack: (claimed, ackOptions) => this.ackIn(claimed, ackOptions),
+      ack: (claimed, ackOptions) => this.#ackIn(claimed, ackOptions),
     }).run();
   }
 
@@ -229,12 +229,17 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
       ttlSec: is.number,
       ...WAIT_RULES,
     });
-    const { clock } = this.steps;
+    const { clock } = this.#steps;
     const deadlineMs = clock.monotonicMs() + (waiting.waitMs ?? Number.POSITIVE_INFINITY);
     for (;;) {
       const wait = { ...waiting, waitMs: deadlineMs - clock.monotonicMs() };
-      const jobs = await take(this.steps, Math.min(limit, MAX_TAKEN_BY_HAND), validate(TtlSec, ttlSec), wait);
-      const deliveries = (await Promise.all(jobs.map((job) => this.deliver(job, jobs.length)))).flat();
+      const jobs = await take(
+        this.#steps,
+        Math.min(limit, MAX_TAKEN_BY_HAND),
+        validate(TtlSec, ttlSec),
+        wait,
+      );
+      const deliveries = (await Promise.all(jobs.map((job) => this.#deliver(job, jobs.length)))).flat();
       if (deliveries.length > 0 || jobs.length === 0) return deliveries;
     }
   }
@@ -249,16 +254,16 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
     const { transaction, result } = checkOptions(options, ACK_RULES);
     if (transaction === undefined)
       return (
-        await this.settle([parseReceipt(receipt)], { fate: Fate.DONE, result: encodeResult(result) })
+        await this.#settle([parseReceipt(receipt)], { fate: Fate.DONE, result: encodeResult(result) })
       )[0]!;
-    await this.ackIn(parseReceipt(receipt), { transaction, result });
+    await this.#ackIn(parseReceipt(receipt), { transaction, result });
     return true;
   }
 
   /** Like `ack` for each receipt, usually with one write. */
   async ackMany(receipts: readonly string[]): Promise<boolean[]> {
     if (!is.strings.accepts(receipts)) throw localError('INVALID_ARGUMENT', 'expected an array of receipts');
-    return receipts.length === 0 ? [] : this.settle(receipts.map(parseReceipt), { fate: Fate.DONE });
+    return receipts.length === 0 ? [] : this.#settle(receipts.map(parseReceipt), { fate: Fate.DONE });
   }
 
   /**
@@ -267,18 +272,18 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
    */
   async release(receipt: string, options: DelayOptions = {}): Promise<boolean> {
     const delayMs = delayOf(options);
-    return (await this.settle([parseReceipt(receipt)], { fate: Fate.RELEASED, delayMs }))[0]!;
+    return (await this.#settle([parseReceipt(receipt)], { fate: Fate.RELEASED, delayMs }))[0]!;
   }
 
   /** Makes the item a dead letter. @returns false if the delivery has already ended */
   async bury(receipt: string, options: { readonly reason?: string | undefined } = {}): Promise<boolean> {
     const { reason = '' } = checkOptions(options, { reason: is.string });
-    return (await this.settle([parseReceipt(receipt)], burial(reason)))[0]!;
+    return (await this.#settle([parseReceipt(receipt)], burial(reason)))[0]!;
   }
 
   /** Restarts the delivery's TTL. @returns false if the delivery has already ended */
   async extend(receipt: string): Promise<boolean> {
-    const { client, root } = this.steps;
+    const { client, root } = this.#steps;
     const { position, token } = parseReceipt(receipt);
     const claim = await client.kv.get(`${root}claims/${position}`);
     return claim?.modRevision === token && renew(client, claim.lease);
@@ -286,7 +291,7 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
 
   /** One page of the dead letters, in the order of their pushes. Their values are bytes. */
   deadLetters(options: DeadLetterOptions = {}): Promise<DeadLetter[]> {
-    return listDeadLetters(this.steps, options);
+    return listDeadLetters(this.#steps, options);
   }
 
   /**
@@ -295,28 +300,28 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
    * @returns false if there is no such dead letter
    */
   revive(id: string): Promise<boolean> {
-    return endDeadLetter(this.steps, id, 'revive');
+    return endDeadLetter(this.#steps, id, 'revive');
   }
 
   /** Deletes a dead letter. @returns false if there is no such dead letter */
   discard(id: string): Promise<boolean> {
-    return endDeadLetter(this.steps, id, 'discard');
+    return endDeadLetter(this.#steps, id, 'discard');
   }
 
   /** Counts the items in each state, and the consumers that are waiting. */
   stats(): Promise<QueueStats> {
-    return readStats(this.steps);
+    return readStats(this.#steps);
   }
 
   /** The time since the push of the oldest item that has not ended: 0 if there is none, and null on etcd. */
   oldestAgeMs(): Promise<number | null> {
-    return readOldestAgeMs(this.steps);
+    return readOldestAgeMs(this.#steps);
   }
 
   /** One page of the groups that have items. */
   async groups(options: GroupsOptions = {}): Promise<GroupStatus[]> {
     const { after, limit = 100 } = checkOptions(options, { after: GROUP, limit: wholeNumber(1, 1_000) });
-    return (await this.steps.read(() => readGroups(after, limit))).found;
+    return (await this.#steps.read(() => readGroups(after, limit))).found;
   }
 
   /**
@@ -325,7 +330,7 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
    *   your own, for an hour.
    */
   async get(id: string): Promise<JobStatus | null> {
-    return getStatus(this.steps, checkJobId(id));
+    return getStatus(this.#steps, checkJobId(id));
   }
 
   /**
@@ -338,20 +343,21 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
         'INVALID_ARGUMENT',
         'only a job that was pushed with an id of your own has an outcome',
       );
-    return awaitOutcome(this.steps, id, checkOptions(options, WAIT_RULES));
+    return awaitOutcome(this.#steps, id, checkOptions(options, WAIT_RULES));
   }
 
   /** Removes a job, and forgets its id. @returns false if it is running, has ended or is unknown */
   async cancel(id: string): Promise<boolean> {
-    return (await this.steps.run({ cancel: checkJobId(id) })).isCancelled;
+    return (await this.#steps.run({ cancel: checkJobId(id) })).isCancelled;
   }
 
-  private pushAll(
+  #pushAll(
     values: readonly Input[],
     ids: readonly string[] | undefined,
     { delayMs, group, groupConcurrency, priority, transaction, ...call }: Omit<PushOptions, 'id'>,
   ): Promise<(string | null)[]> {
-    const { steps, format } = this;
+    const steps = this.#steps;
+    const format = this.#format;
     if (ids?.every(isOwnId) === false)
       throw localError(
         'INVALID_ARGUMENT',
@@ -385,7 +391,7 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
           return newIdsOf(await steps.runIn(transaction as OpenTransaction, { pushes }, call));
         // A signal or a timeout concerns one caller, so such a push shares its write with no other.
         if (pushes.length === 1 && Object.keys(call).length === 0)
-          return [await this.batcher.add(pushes[0]!)];
+          return [await this.#batcher.add(pushes[0]!)];
         return newIdsOf(await steps.run({ pushes }, call));
       },
     );
@@ -394,39 +400,36 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
   /**
    * @returns none if the value does not fit. That is a failed attempt, since another consumer may read it.
    */
-  private async deliver(claimed: Claimed, count: number): Promise<Delivery<Value>[]> {
+  async #deliver(claimed: Claimed, count: number): Promise<Delivery<Value>[]> {
     const { id, position, group, token } = claimed;
     const [attempt, receipt] = [Number(claimed.attempt), { position, token, count }];
     try {
       const value =
-        this.format === null ? (claimed.value as Value) : await this.format.parse(id, claimed.value);
+        this.#format === null ? (claimed.value as Value) : await this.#format.parse(id, claimed.value);
       return [
         printable({ id, value, attempt, token, receipt: formatReceipt(receipt), ...(group && { group }) }),
       ];
     } catch (error) {
-      await report(undefined, subjectOf(this.steps, claimed), error, null);
+      await report(undefined, subjectOf(this.#steps, claimed), error, null);
       // If this fails, the item comes again after its TTL. The others of this take must not be lost with it.
-      await this.settle([receipt], afterFailure(DEFAULT_RETRIES, attempt, error)).catch(() => {});
+      await this.#settle([receipt], afterFailure(DEFAULT_RETRIES, attempt, error)).catch(() => {});
       return [];
     }
   }
 
-  private async ackIn(
-    { position, token }: Pick<Receipt, 'position' | 'token'>,
-    options: AckOptions,
-  ): Promise<void> {
+  async #ackIn({ position, token }: Pick<Receipt, 'position' | 'token'>, options: AckOptions): Promise<void> {
     const { transaction, result } = checkOptions(options ?? {}, ACK_RULES);
     if (transaction === undefined)
       throw localError('INVALID_ARGUMENT', 'the option "transaction" is required');
-    const { leases } = await this.steps.runIn(transaction as OpenTransaction, {
+    const { leases } = await this.#steps.runIn(transaction as OpenTransaction, {
       settlements: [{ position, token, result: encodeResult(result) }],
     });
     if (leases[0] === 0n) throw localError('DELIVERY_LOST', 'the delivery has ended');
   }
 
   /** @returns for each receipt whether its delivery was still going on */
-  private async settle(receipts: readonly Receipt[], verdict: Verdict): Promise<boolean[]> {
-    const { steps } = this;
+  async #settle(receipts: readonly Receipt[], verdict: Verdict): Promise<boolean[]> {
+    const steps = this.#steps;
     const settlements = receipts.map(({ position, token }) => ({ position, token, ...verdict }));
     const { leases } = await steps.run({ settlements });
     // The deliveries of a take share a lease. If they do not all end here, it expires by itself.

@@ -30,13 +30,13 @@ export class Waiter {
   readonly wait: Wait;
   /** Its name in the line, or empty. */
   place = '';
-  private readonly steps: StepRunner;
-  private readonly line: Line;
+  readonly #steps: StepRunner;
+  readonly #line: Line;
 
   constructor(steps: StepRunner, options: WaitOptions) {
-    this.steps = steps;
+    this.#steps = steps;
     this.wait = new Wait(steps.client, options);
-    this.line = new Line(steps.client, `${steps.root}waiters/`, WAITER_TTL_SEC);
+    this.#line = new Line(steps.client, `${steps.root}waiters/`, WAITER_TTL_SEC);
   }
 
   /**
@@ -44,9 +44,10 @@ export class Waiter {
    * @returns false if the time has run out
    */
   async untilReady(limit: number): Promise<boolean> {
-    const { line, wait } = this;
+    const line = this.#line;
+    const { wait } = this;
     for (;;) {
-      const state = await this.read();
+      const state = await this.#read();
       const { ahead, isInLine, ready } = state;
       this.place = isInLine ? line.place : '';
       if (ready > ahead || state.dueInMs <= 0) {
@@ -56,30 +57,28 @@ export class Waiter {
         return true;
       }
       if (wait.isOver) return false;
-      await wait.persist(() => (isInLine ? this.watch(state) : this.join(state)));
+      await wait.persist(() => (isInLine ? this.#watch(state) : this.#join(state)));
     }
   }
 
   leave(): Promise<void> {
-    return this.line.leave();
+    return this.#line.leave();
   }
 
-  private async join(state: QueueState): Promise<void> {
+  async #join(state: QueueState): Promise<void> {
     try {
-      await this.line.join(state);
+      await this.#line.join(state);
     } catch (error) {
       // A full store has no room for a place in the line, but its items can still be taken.
-      if (isFull(error)) await this.watch({ ...state, predecessor: null });
+      if (isFull(error)) await this.#watch({ ...state, predecessor: null });
       // An outage can last from the grant of a lease to beyond its end.
       else if (!hasCode(error, 'LEASE_NOT_FOUND')) throw error;
     }
   }
 
-  private watch({ ahead, predecessor, revision, dueInMs }: QueueState): Promise<void> {
-    const {
-      steps: { root },
-      wait,
-    } = this;
+  #watch({ ahead, predecessor, revision, dueInMs }: QueueState): Promise<void> {
+    const { root } = this.#steps;
+    const { wait } = this;
     if (predecessor !== null) {
       const recheckMs = Math.min(Math.max(RECHECK_MS, RECHECK_MS_PER_WAITER * ahead), MAX_RECHECK_MS);
       return wait.forChange(predecessor, revision, recheckMs);
@@ -89,13 +88,13 @@ export class Waiter {
     return wait.forChange(changes, revision, RECHECK_MS, dueInMs);
   }
 
-  private async read(): Promise<QueueState> {
-    const { steps } = this;
+  async #read(): Promise<QueueState> {
+    const steps = this.#steps;
     const counts = countOps(steps.root);
     const firsts = ['due/', 'forget/'].map((folder) =>
       op.get(prefix(steps.root + folder), { limit: 1, keysOnly: true }),
     );
-    const { result, ...standing } = await this.wait.read(() => this.line.read(...counts, ...firsts));
+    const { result, ...standing } = await this.wait.read(() => this.#line.read(...counts, ...firsts));
     const { free, formerlyDelayed } = countsOf(result);
     // Only a take does chores. It moves the delayed items of an earlier release to where their times are
     // seen, and it forgets old ids, which may fill a quota so that no item can come.

@@ -81,112 +81,119 @@ function subjectOf(name: string): string {
 
 /** A replica for the time of one session. */
 class Replica {
-  private readonly job: Job;
-  private readonly session: LeaseSession;
-  private readonly client: Keyspace;
-  private readonly failure = new AbortController();
+  readonly #job: Job;
+  readonly #session: LeaseSession;
+  readonly #client: Keyspace;
+  readonly #failure = new AbortController();
   /** Aborted when the replica ends, for whatever reason. */
-  private readonly signal: AbortSignal;
+  readonly #signal: AbortSignal;
   /** The latest of each shard. One that has ended stays, since an old read may still show its key. */
-  private readonly tasks = new Map<number, Task>();
+  readonly #tasks = new Map<number, Task>();
 
   constructor(job: Job, session: LeaseSession) {
-    this.job = job;
-    this.session = session;
-    this.client = session.client;
-    this.signal = anySignal(anySignal(session.signal, this.failure.signal), job.options.signal);
+    this.#job = job;
+    this.#session = session;
+    this.#client = session.client;
+    this.#signal = anySignal(anySignal(session.signal, this.#failure.signal), job.options.signal);
     // The loop may be waiting for an answer, and the functions must not learn of a loss that late.
-    this.signal.addEventListener('abort', () => {
-      for (const { aborter } of this.tasks.values()) aborter.abort(this.signal.reason);
+    this.#signal.addEventListener('abort', () => {
+      for (const { aborter } of this.#tasks.values()) aborter.abort(this.#signal.reason);
     });
   }
 
   async run(): Promise<'again'> {
-    await this.follow().catch((error: unknown) => this.failure.abort(error));
-    const { reason } = this.signal;
-    await Promise.all(this.tasks.values().map(({ ended }) => ended));
-    if (this.session.signal.aborted) return 'again';
+    await this.#follow().catch((error: unknown) => this.#failure.abort(error));
+    const { reason } = this.#signal;
+    await Promise.all(this.#tasks.values().map(({ ended }) => ended));
+    if (this.#session.signal.aborted) return 'again';
     throw reason;
   }
 
-  private async follow(): Promise<never> {
-    const { client, signal, job } = this;
+  async #follow(): Promise<never> {
+    const client = this.#client;
+    const signal = this.#signal;
+    const job = this.#job;
     const { path } = job.agreement;
     const all = prefix(`${path}/`);
     for (;;) {
       const { kvs, header } = await readWithLeader(client, (call) => client.kv.range(all, call), signal);
       throwIfAborted(signal);
       const layout = new Layout(path, job.count, kvs);
-      const isReplica = layout.replicas.includes(this.session.leaseId);
-      this.adjustTasks(layout, isReplica ? layout.shareOf(this.session.leaseId) : job.count);
-      if (!isReplica) await this.join();
-      else await Promise.all(layout.claimsOf(this.session.leaseId).map((shard) => this.claim(shard)));
+      const isReplica = layout.replicas.includes(this.#session.leaseId);
+      this.#adjustTasks(layout, isReplica ? layout.shareOf(this.#session.leaseId) : job.count);
+      if (!isReplica) await this.#join();
+      else await Promise.all(layout.claimsOf(this.#session.leaseId).map((shard) => this.#claim(shard)));
       for await (const _ of eventsAfter(client, all, header.revision, { signal })) break;
     }
   }
 
-  private async join(): Promise<void> {
-    const { agreement } = this.job;
-    const { leaseId: lease } = this.session;
-    const joining = this.client.kv
+  async #join(): Promise<void> {
+    const { agreement } = this.#job;
+    const { leaseId: lease } = this.#session;
+    const joining = this.#client.kv
       .txn()
       .if(...agreement.conditions)
       .do(op.put(replicaKey(agreement.path, lease), '', { lease }))
       .else(...agreement.reads);
-    const result = await this.commit(joining);
+    const result = await this.#commit(joining);
     if (!result.succeeded) throw agreement.disagreement(result);
   }
 
   /** The next read shows whether it has worked. */
-  private claim(shard: number): Promise<unknown> {
-    const key = ownerKey(this.job.agreement.path, shard);
-    const put = op.put(key, '', { lease: this.session.leaseId });
-    return this.commit(
-      this.client.kv
+  #claim(shard: number): Promise<unknown> {
+    const key = ownerKey(this.#job.agreement.path, shard);
+    const put = op.put(key, '', { lease: this.#session.leaseId });
+    return this.#commit(
+      this.#client.kv
         .txn()
         .if(compare.createRevision(key, '=', 0))
         .do(put),
     );
   }
 
-  private commit(txn: Txn): Promise<TxnResult> {
-    return throughFullStore(this.client.rpc.clock, subjectOf(this.job.name), () => txn.commit(), this.signal);
+  #commit(txn: Txn): Promise<TxnResult> {
+    return throughFullStore(
+      this.#client.rpc.clock,
+      subjectOf(this.#job.name),
+      () => txn.commit(),
+      this.#signal,
+    );
   }
 
   /** Ends the tasks of lost shards, begins those of new ones, and ends those beyond the share. */
-  private adjustTasks(layout: Layout, share: number): void {
-    for (const [shard, { revision, aborter }] of this.tasks)
+  #adjustTasks(layout: Layout, share: number): void {
+    for (const [shard, { revision, aborter }] of this.#tasks)
       if (!aborter.signal.aborted && layout.owners[shard]?.createRevision !== revision)
         aborter.abort(localError('LOCK_LOST', 'the key of the shard is gone'));
-    const own = layout.shardsOf(this.session.leaseId).map((shard) => {
+    const own = layout.shardsOf(this.#session.leaseId).map((shard) => {
       const revision = layout.owners[shard]!.createRevision;
-      const known = this.tasks.get(shard);
-      return known?.revision === revision ? known : this.begin(shard, revision, known);
+      const known = this.#tasks.get(shard);
+      return known?.revision === revision ? known : this.#begin(shard, revision, known);
     });
     const kept = own.filter(({ aborter }) => !aborter.signal.aborted).sort((a, b) => a.revision - b.revision);
     for (const { aborter } of kept.slice(share))
       aborter.abort(localError('CANCELLED', 'the shard moves to another replica'));
   }
 
-  private begin(shard: number, revision: number, former: Task | undefined): Task {
-    const { kv, keyPrefix } = this.client;
-    const key = toBytes(ownerKey(this.job.agreement.path, shard));
+  #begin(shard: number, revision: number, former: Task | undefined): Task {
+    const { kv, keyPrefix } = this.#client;
+    const key = toBytes(ownerKey(this.#job.agreement.path, shard));
     const guard = absolute(compare.createRevision(concatBytes(keyPrefix, key), '=', revision));
     const aborter = new AbortController();
     const own = async (): Promise<void> => {
       await former?.ended;
-      await this.work({ shard, guard, revision, signal: aborter.signal });
+      await this.#work({ shard, guard, revision, signal: aborter.signal });
       // A replica that ends gives up all its shards at once, with its lease.
-      if (!this.signal.aborted) await this.commit(kv.txn().if(guard).do(op.delete(key)));
+      if (!this.#signal.aborted) await this.#commit(kv.txn().if(guard).do(op.delete(key)));
     };
-    const task = { revision, aborter, ended: own().catch((error: unknown) => this.failure.abort(error)) };
-    this.tasks.set(shard, task);
+    const task = { revision, aborter, ended: own().catch((error: unknown) => this.#failure.abort(error)) };
+    this.#tasks.set(shard, task);
     return task;
   }
 
   /** Resolves once the signal is aborted and the function has ended. */
-  private async work(scope: ShardScope): Promise<void> {
-    const { name, work, options } = this.job;
+  async #work(scope: ShardScope): Promise<void> {
+    const { name, work, options } = this.#job;
     const { shard, signal } = scope;
     while (!signal.aborted) {
       try {
@@ -195,7 +202,7 @@ class Replica {
       } catch (error) {
         if (signal.aborted) return;
         await report(options.onError, `the shard ${shard} of "${name}"`, error, shard);
-        await sleep(RESTART_MS, signal, this.client.rpc.clock).catch(() => {});
+        await sleep(RESTART_MS, signal, this.#client.rpc.clock).catch(() => {});
       }
     }
   }

@@ -154,11 +154,11 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
 /** Withholds the answer to a read whose caller lost the permission while it ran (sem-152). */
 class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall {
   /** Null: the call is no read. */
-  declare private readonly authenticator: Authenticator | null;
+  readonly #authenticator: Authenticator | null;
   /** Null: authentication was off when the call began. */
-  declare private readonly access: Access | null;
+  readonly #access: Access | null;
   /** Null: the caller has no limits. */
-  declare private readonly allowance: Allowance | null;
+  readonly #allowance: Allowance | null;
 
   constructor(
     inner: UnaryCall,
@@ -168,9 +168,9 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
     allowance: Allowance | null,
   ) {
     super(inner, caller);
-    this.authenticator = authenticator;
-    this.access = access;
-    this.allowance = allowance;
+    this.#authenticator = authenticator;
+    this.#access = access;
+    this.#allowance = allowance;
   }
 
   get isBackedUp(): boolean {
@@ -178,14 +178,14 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
   }
 
   reply(response: Uint8Array): void {
-    this.allowance?.spend(response.length);
+    this.#allowance?.spend(response.length);
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);
     else this.inner.reply(response);
   }
 
   replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
-    this.allowance?.spend(parts.reduce((sum, { length }) => sum + length, 0));
+    this.#allowance?.spend(parts.reduce((sum, { length }) => sum + length, 0));
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);
     else replyParts(this.inner, parts, onSent);
@@ -199,7 +199,8 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
   }
 
   override recheck(): Denial | 'SERVER_STOPPED' | null {
-    const { authenticator, access } = this;
+    const authenticator = this.#authenticator;
+    const access = this.#access;
     if (authenticator === null || this.isProposed || !authenticator.member.auth.isRestricted) return null;
     if (authenticator.member.ended) return 'SERVER_STOPPED';
     // Clients repeat a read after this error, and the repetition is checked from the start.

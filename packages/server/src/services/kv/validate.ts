@@ -124,7 +124,7 @@ function hasNested(operation: TxnOperation): boolean {
 
 class OverlapCheck {
   refusal: ErrorCode = 'DUPLICATE_KEY';
-  private mergedCount = 0;
+  #mergedCount = 0;
 
   /** Returns the writes of a branch, or null if two of them conflict. */
   writeSet(steps: readonly TxnStep[]): WriteSet | null {
@@ -136,16 +136,16 @@ class OverlapCheck {
       } else if (step.kind === 'txn') {
         for (const branch of [step.success, step.failure]) {
           const nested = this.writeSet(branch);
-          if (nested === null || !this.merge(nested, all, at + 1)) return null;
+          if (nested === null || !this.#merge(nested, all, at + 1)) return null;
         }
       }
     }
     return collide(all, steps.length) ? null : all;
   }
 
-  private merge(nested: WriteSet, all: WriteSet, rank: number): boolean {
-    this.mergedCount += nested.puts.size + nested.deletions.length;
-    if (this.mergedCount > MAX_MERGED_WRITES) {
+  #merge(nested: WriteSet, all: WriteSet, rank: number): boolean {
+    this.#mergedCount += nested.puts.size + nested.deletions.length;
+    if (this.#mergedCount > MAX_MERGED_WRITES) {
       this.refusal = 'TOO_MANY_OPERATIONS';
       return false;
     }
