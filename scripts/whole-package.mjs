@@ -2,7 +2,7 @@
 //
 // A package manager installs only the top folder of a repository, and none of our packages beside it. So
 // their builds are copied into `dist`, where they import each other by relative paths. The top manifest
-// lists what they need from the registry; `tests/repository.test.ts` keeps that list complete.
+// lists what they need from the registry; `tests/repository/repository.test.ts` keeps that list complete.
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempDisposableSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { complaints } from '../compile.ts';
+import { complaints } from './compile.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const ADAPTERS = join(ROOT, 'packages/adapters');

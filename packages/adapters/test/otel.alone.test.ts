@@ -1,5 +1,6 @@
 /**
- * The spans and metrics under OpenTelemetry's SDK. `tests/tracing-docs.slow.test.ts` has the members' part.
+ * The spans and metrics under OpenTelemetry's SDK. `tests/docs/tracing-docs.slow.test.ts` has the members'
+ * part.
  */
 import { context, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';

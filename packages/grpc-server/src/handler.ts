@@ -3,7 +3,7 @@
  *
  * `path -> handler`. Handlers take bytes and give bytes; they share no objects with the transport, so that
  * transport and decoding can move to other threads, and any transport (ours, grpc-js, an in-process call, the
- * simulator) can carry the same table. Every transport passes `handler-contract.ts`.
+ * simulator) can carry the same table. Every transport passes `handler.contract.ts`.
  *
  * Callbacks, not promises: a unary call costs no allocation besides its answer.
  */

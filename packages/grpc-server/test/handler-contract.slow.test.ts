@@ -1,5 +1,5 @@
 import { createGrpcServer } from '../src/index.ts';
-import { handlerContract } from './handler-contract.ts';
+import { handlerContract } from './handler.contract.ts';
 import { startGrpcJs } from './support/grpc-js-carrier.ts';
 import { startRelay } from './support/relay.ts';
 

@@ -1,6 +1,6 @@
 /**
  * The synchronous file system interface of the log. `node/disk.ts` is the real one, and `@quorate/testing`
- * has a simulated one that injects faults. Both pass `disk.contract.ts`.
+ * has a simulated one that injects faults. Both pass `disk-contract.ts`.
  *
  * Data is visible after `write` and durable after `sync`. Creating, renaming or removing a file is durable
  * after `syncDirectory`. Failures throw `DiskError`. A failed write or sync leaves the file in an unknown

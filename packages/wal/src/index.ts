@@ -1,8 +1,8 @@
 /** `@quorate/wal`: the public names, by topic. */
 
-export { DISK_CONTRACT, type DiskContractCase } from './disk.contract.ts';
 // Disk
 export { type Disk, DiskError, type DiskFile } from './disk.ts';
+export { DISK_CONTRACT, type DiskContractCase } from './disk-contract.ts';
 // Errors
 export {
   type CorruptionKind,

@@ -1,4 +1,4 @@
-import { backendContract } from './backend.contract.ts';
+import { backendContract } from '../../test/backend.contract.ts';
 import { memoryBackend } from './memory.ts';
 
 backendContract('memory', () => {

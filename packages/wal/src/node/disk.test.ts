@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DISK_CONTRACT } from '../disk.contract.ts';
+import { DISK_CONTRACT } from '../disk-contract.ts';
 import { nodeDisk } from './disk.ts';
 
 let directory: string;

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as lmdb from 'lmdb';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { backendContract } from '../backend.contract.ts';
+import { backendContract } from '../../../test/backend.contract.ts';
 import { lmdbBackend } from './backend.ts';
 import { storeFiles } from './folder.ts';
 import { openFile } from './open.ts';

@@ -1,6 +1,6 @@
 /** The contract test suite that every `Backend` implementation must pass. */
 import { describe, expect, test } from 'vitest';
-import type { Backend, BackendCopy } from './backend.ts';
+import type { Backend, BackendCopy } from '../src/backend/backend.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 const text = (value: Uint8Array | undefined): string | undefined =>

@@ -23,12 +23,12 @@ import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/co
 import { freePorts, startQuorate } from '@quorate/testing';
 import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { complaints } from './compile.ts';
-import { copyCheckout } from './support/checkout.ts';
-import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from './support/guide.ts';
-import { installNode } from './support/node.ts';
+import { copyCheckout } from '../support/checkout.ts';
+import { complaints } from '../support/compile.ts';
+import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from '../support/guide.ts';
+import { installNode } from '../support/node.ts';
 
-const ROOT = new URL('..', import.meta.url).pathname;
+const ROOT = new URL('../..', import.meta.url).pathname;
 const BIN = join(ROOT, 'node_modules/.bin');
 /** Packages that users import or run. */
 const FOLDERS = [...readdirSync(join(ROOT, 'packages')).map((name) => `packages/${name}`), 'apps/quorate'];

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 
-const SCRIPT = fileURLToPath(new URL('../scripts/repository.mjs', import.meta.url));
+const SCRIPT = fileURLToPath(new URL('../../scripts/repository.mjs', import.meta.url));
 
 test.each([
   ['https://name:token@example.org/team/quorate.git', 0, 'git+https://example.org/team/quorate.git\n'],

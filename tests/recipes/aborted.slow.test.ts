@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { fromStatus } from '../src/base/errors.ts';
+import { fromStatus } from '../../packages/client/src/base/errors.ts';
 import {
   Barrier,
   Counter,
@@ -7,7 +7,7 @@ import {
   Queue,
   type RecipeClient,
   ServiceRegistry,
-} from '../src/recipes/index.ts';
+} from '../../packages/client/src/recipes/index.ts';
 
 /** A client whose server runs no procedures, and never answers anything else. */
 function frozenClient() {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readBackupSetup } from '@quorate/offline';
 import { freePorts } from '@quorate/testing';
 import { expect, test } from 'vitest';
-import { clientAt, eventually, expectServed, setupProcesses } from './support/setup-processes.ts';
+import { clientAt, eventually, expectServed, setupProcesses } from '../support/setup-processes.ts';
 
 const { top, quorate, ctl, issued } = setupProcesses();
 const [client, peer] = await freePorts(2);

@@ -4,11 +4,11 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { findEtcd, findProgram } from '@quorate/testing';
 import { describe, expect, test } from 'vitest';
-import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from './support/guide.ts';
-import { loadedCluster } from './support/loaded-cluster.ts';
-import { FULL_STORE, LOST_SITE } from './support/troubled-cluster.ts';
+import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from '../support/guide.ts';
+import { loadedCluster } from '../support/loaded-cluster.ts';
+import { FULL_STORE, LOST_SITE } from '../support/troubled-cluster.ts';
 
-const ROOT = new URL('..', import.meta.url).pathname;
+const ROOT = new URL('../..', import.meta.url).pathname;
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const PAGES = globSync(['docs/*.md', 'docs/operations/*.md'], { cwd: ROOT });
 

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, prefix } from '@quorate/client';
 import { type ServerProcess, serverCommand, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { installNode } from './support/node.ts';
+import { installNode } from '../support/node.ts';
 
 describe.each([
   { version: '26.13.0', threads: 0 },

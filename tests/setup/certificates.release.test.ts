@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { issueUserCertificate } from '@quorate/offline';
 import { freePorts } from '@quorate/testing';
 import { beforeAll, expect, test } from 'vitest';
-import { clientAt, eventually, expectServed, probe, setupProcesses } from './support/setup-processes.ts';
+import { clientAt, eventually, expectServed, probe, setupProcesses } from '../support/setup-processes.ts';
 
 const { top, quorate, ctl, issued, signedBy } = setupProcesses();
 const ports = await freePorts(11);

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const TSC = new URL('../node_modules/.bin/tsc', import.meta.url).pathname;
+const TSC = new URL('../../node_modules/.bin/tsc', import.meta.url).pathname;
 
 /** The compiler's diagnostics for these files, line by line. `options` extend a strict configuration. */
 export function complaints(

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defaultKeepalive, defaultLimits, type Rate } from '@quorate/grpc-server';
 import { describe, expect, it } from 'vitest';
-import { withAccountsTable } from '../scripts/accounts-table.mjs';
+import { withAccountsTable } from '../../scripts/accounts-table.mjs';
 
-const top = new URL('..', import.meta.url).pathname;
+const top = new URL('../..', import.meta.url).pathname;
 
 const page = readFileSync(join(top, 'docs/limits.md'), 'utf8');
 

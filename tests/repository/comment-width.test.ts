@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 
-const script = fileURLToPath(new URL('../scripts/comment-width.mjs', import.meta.url));
+const script = fileURLToPath(new URL('../../scripts/comment-width.mjs', import.meta.url));
 /** Ten columns per word, counting the space. */
 const words = (count: number): string => Array(count).fill('wordwords').join(' ');
 

@@ -4,8 +4,8 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@quorate/testing';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { readMetrics } from '../packages/ctl/src/connection/metrics.ts';
-import { clientAt, eventually, expectServed, setupProcesses } from './support/setup-processes.ts';
+import { readMetrics } from '../../packages/ctl/src/connection/metrics.ts';
+import { clientAt, eventually, expectServed, setupProcesses } from '../support/setup-processes.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
 const { top, quorate, ctl, issued } = setupProcesses();

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { connect } from '@quorate/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { ours } from '../packages/ctl/test/harness.ts';
-import { portOf } from '../packages/server/test/support/http-server.ts';
-import { ca, mutualTls, save, serve } from '../packages/server/test/tls/support.ts';
+import { ours } from '../../packages/ctl/test/harness.ts';
+import { portOf } from '../../packages/server/test/support/http-server.ts';
+import { ca, mutualTls, save, serve } from '../../packages/server/test/tls/support.ts';
 
 // A member only closes the connection, so the client has to name the cause.
 test('quoratectl says that its certificate may be revoked, and does not advise TLS', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Pki } from '@quorate/server/pki';
 import { freePorts } from '@quorate/testing';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { setupProcesses } from './support/setup-processes.ts';
+import { setupProcesses } from '../support/setup-processes.ts';
 
 const { top, quorate, ctl } = setupProcesses();
 const ports = await freePorts(8);

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const SKIPPED_FOLDERS = /^(node_modules|out|dist(\..*)?|target|\.(?!changeset$).*)$/;
 
 function* walk(folder: string): Generator<string> {

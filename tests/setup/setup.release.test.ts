@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Pki } from '@quorate/server/pki';
 import { freePorts } from '@quorate/testing';
 import { describe, expect, test } from 'vitest';
-import { eventually, setupProcesses } from './support/setup-processes.ts';
+import { eventually, setupProcesses } from '../support/setup-processes.ts';
 
 const { top, quorate, ctl } = setupProcesses();
 const members = async () =>

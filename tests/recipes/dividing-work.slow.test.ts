@@ -15,8 +15,8 @@ import {
   test,
   vi,
 } from 'vitest';
-import { type Clock, systemClock } from '../src/base/clock.ts';
-import { localError } from '../src/base/errors.ts';
+import { type Clock, systemClock } from '../../packages/client/src/base/clock.ts';
+import { localError } from '../../packages/client/src/base/errors.ts';
 import {
   allKeys,
   type Client,
@@ -31,15 +31,15 @@ import {
   prefix,
   type ScheduleOptions,
   type TickScope,
-} from '../src/index.ts';
-import { Txn } from '../src/kv/txn.ts';
+} from '../../packages/client/src/index.ts';
+import { Txn } from '../../packages/client/src/kv/txn.ts';
 import {
   listPermits,
   listRateLimiters,
   listSchedules,
   listShards,
   readSchedule,
-} from '../src/recipes/index.ts';
+} from '../../packages/client/src/recipes/index.ts';
 
 const kinds = ['quorate', ...(findEtcd() === null ? [] : ['etcd'])];
 if (kinds.length === 1) console.warn('SKIPPED: etcd is not installed: only our server is tested');
@@ -177,7 +177,7 @@ describe.each(kinds)('on %s', (kind) => {
     });
 
     test.skipIf(kind !== 'etcd')('a program that has used it ends by itself', () => {
-      const program = `const { connect } = await import(${JSON.stringify(import.meta.resolve('../src/index.ts'))});
+      const program = `const { connect } = await import(${JSON.stringify(import.meta.resolve('../../packages/client/src/index.ts'))});
         console.log(await connect('${endpoint}').withLock('ends', () => 'done', { ttlSec: 3_000 }));`;
       const flags = ['--conditions=@quorate/source', '--input-type=module', '-e', program];
       expect(spawnSync(process.execPath, flags, { encoding: 'utf8', timeout: 100_000 })).toMatchObject({

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { connect } from '@quorate/client';
 import { freePorts } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { ours } from '../packages/ctl/test/harness.ts';
-import { ca, dial, isServed, mutualTls, serve } from '../packages/server/test/tls/support.ts';
+import { ours } from '../../packages/ctl/test/harness.ts';
+import { ca, dial, isServed, mutualTls, serve } from '../../packages/server/test/tls/support.ts';
 
 const admin = ca.issue('admin');
 const PATIENT = { timeout: 60_000 };

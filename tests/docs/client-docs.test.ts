@@ -7,10 +7,10 @@ import * as client from '@quorate/client';
 import * as recipes from '@quorate/client/recipes';
 import { startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { apiReference } from '../scripts/api-reference.mjs';
-import { complaints } from './compile.ts';
+import { apiReference } from '../../scripts/api-reference.mjs';
+import { complaints } from '../support/compile.ts';
 
-const ROOT = join(import.meta.dirname, '..');
+const ROOT = join(import.meta.dirname, '../..');
 
 test.each([
   [

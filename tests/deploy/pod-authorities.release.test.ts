@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { freePorts } from '@quorate/testing';
 import { beforeAll, expect, test } from 'vitest';
-import { eventually, setupProcesses } from './support/setup-processes.ts';
+import { eventually, setupProcesses } from '../support/setup-processes.ts';
 
 const { top, quorate, ctl } = setupProcesses();
 const [clientPort, peerPort, metricsPort] = await freePorts(3);
@@ -47,7 +47,7 @@ test('a volume holds no key of an authority or a certificate', () => {
 });
 
 test('the steps of the guide replace the authorities, and each pod works with the one before it', async () => {
-  const guide = readFileSync(new URL('../docs/operations/kubernetes.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../docs/operations/kubernetes.md', import.meta.url), 'utf8');
   const [, commands] = /## Replace the authorities.*?```console\n(.*?)```/s.exec(guide);
   shell(`kubectl() { [ $1 = create ] || cat secret/$file; }\n${commands.replaceAll(/^\$ /gm, '')}`);
   shell('mkdir thief && cp -r old thief/pki');

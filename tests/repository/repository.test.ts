@@ -5,9 +5,9 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { wholePackageParts } from '../scripts/whole-package.mjs';
+import { wholePackageParts } from '../../scripts/whole-package.mjs';
 
-const root = new URL('..', import.meta.url).pathname;
+const root = new URL('../..', import.meta.url).pathname;
 
 function* sources(folder: string): Generator<string> {
   for (const item of readdirSync(folder, { withFileTypes: true })) {
@@ -310,6 +310,14 @@ describe('the world is passed in', () => {
 });
 
 describe('tests', () => {
+  it('each lives beside a module, in the test folder of a package, or in the folder of a topic', () => {
+    const isPlaced = (path: string) =>
+      /^(tests\/[^/]+|(packages|apps|examples)\/[^/]+\/test)\//.test(path) ||
+      (/^(benchmarks|\w+\/[^/]+)\/src\//.test(path) && path.endsWith('.test.ts'));
+    const tests = all.map(({ path }) => path).filter((path) => /^tests\/|\.(test|contract)\.ts$/.test(path));
+    expect(tests.filter((path) => !isPlaced(path))).toEqual([]);
+  });
+
   it('none is left out or focused without saying why', () => {
     const wrong = all
       .filter(({ isTest }) => isTest)

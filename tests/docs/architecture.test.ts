@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
-const page = new URL('../docs/architecture.md', import.meta.url);
+const page = new URL('../../docs/architecture.md', import.meta.url);
 
 test('every identifier that docs/architecture.md links to occurs in the linked file', () => {
   const links = [...readFileSync(page, 'utf8').matchAll(/\[`([#\w.]+)(?<!\.ts)`\]\(([^)]+\.ts)\)/g)];

@@ -18,10 +18,10 @@ import { promisify } from 'node:util';
 import { freePorts, startQuorate } from '@quorate/testing';
 import { spawnBound } from '@quorate/testing/child';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { complaints } from './compile.ts';
-import { copyCheckout } from './support/checkout.ts';
+import { copyCheckout } from '../support/checkout.ts';
+import { complaints } from '../support/compile.ts';
 
-const ROOT = new URL('..', import.meta.url).pathname;
+const ROOT = new URL('../..', import.meta.url).pathname;
 const PNPM = join(ROOT, 'node_modules/.bin/pnpm');
 const top = mkdtempSync(join(tmpdir(), 'quorate-install-'));
 afterAll(() => rmSync(top, { recursive: true, force: true }), 300_000);

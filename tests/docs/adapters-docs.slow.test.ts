@@ -7,9 +7,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { adaptersProject } from './support/adapters-project.ts';
+import { adaptersProject } from '../support/adapters-project.ts';
 
-const ROOT = join(import.meta.dirname, '..');
+const ROOT = join(import.meta.dirname, '../..');
 
 /** Uses the apps, which the page only sets up. */
 const EPILOGUE = `

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { fields, startCollector } from '../apps/quorate/test/support/otlp-collector.ts';
-import { adaptersProject } from './support/adapters-project.ts';
+import { fields, startCollector } from '../../apps/quorate/test/support/otlp-collector.ts';
+import { adaptersProject } from '../support/adapters-project.ts';
 
 const END = 'await sdk.shutdown(); client.close();';
 const WORKER = `
@@ -18,7 +18,7 @@ test('one trace has a request, its push, the steps of the member and the job in 
   const flags = ['--enable-distributed-tracing', `--distributed-tracing-address=${collector.address}`];
   const server = await startQuorate({ flags });
   onTestFinished(() => server.stop());
-  const page = readFileSync(join(import.meta.dirname, '../docs/client/tracing.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../docs/client/tracing.md'), 'utf8');
   const code = /^```ts\n(.*?)\n^```/ms.exec(page)![1]!.replace('127.0.0.1:2379', server.endpoint);
   const lines = code.split('\n');
   expect(lines.length).toBeLessThanOrEqual(10);
