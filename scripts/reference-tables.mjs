@@ -40,7 +40,7 @@ function metricsPage() {
   );
   return `# Metrics
 
-These are the metrics that \`/metrics\` serves. [Monitoring](monitoring.md#metrics) says which ones to watch, and where they differ from etcd's.
+These are the metrics that \`/metrics\` serves. [Monitoring](monitoring.md#metrics) says which ones to watch, and which of etcd's are missing.
 ${ORIGIN}
 ${sections.join('')}`;
 }

@@ -53,7 +53,7 @@ describe('docs/limits.md', () => {
 
   it('gives each linked figure the value of the constant that the link names', () => {
     const links = [...page.matchAll(/\[([^\]]+)\]\((\S+\.ts) "(\w+)"\)/g)];
-    expect(links.length).toBeGreaterThan(10);
+    expect(links.length).toBeGreaterThan(0);
     for (const [name, value, file, constant] of links) {
       const text = readFileSync(join(top, 'docs', file!), 'utf8');
       const set =

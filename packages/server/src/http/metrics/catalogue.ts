@@ -2,7 +2,8 @@
  * Every metric served. Names, labels and types are etcd's, so that existing dashboards and alerts work; our
  * own start with `quorate_`.
  *
- * `docs/operations/monitoring.md` lists the etcd metrics that are left out, and why.
+ * `docs/operations/monitoring.md` lists the etcd metrics that are left out. A constant zero in their place
+ * would look like a healthy measurement, and an invented version of Go would mislead scanners.
  */
 
 export interface MetricInfo {
@@ -30,7 +31,7 @@ etcd_server_health_failures | counter | - | Calls of /health that did not.
 etcd_server_healthcheck | gauge | type,name | Last result of each check of /livez and /readyz.
 etcd_server_healthchecks_total | counter | type,name,status | Runs of each check, by result.
 etcd_server_client_requests_total | counter | type,client_api_version | Calls by kind and by the version the client says it speaks.
-etcd_server_read_indexes_failed_total | counter | - | Reads that could not be confirmed.
+etcd_server_read_indexes_failed_total | counter | - | Reads that could not be confirmed; etcd counts whole rounds.
 etcd_server_slow_read_indexes_total | counter | - | Reads whose confirmation took long.
 etcd_server_heartbeat_send_failures_total | counter | - | Heartbeats that a leader sent late.
 etcd_server_slow_apply_total | counter | - | Runs of entries that took longer to apply than --warning-apply-duration.
@@ -38,26 +39,26 @@ etcd_server_snapshot_apply_in_progress_total | gauge | - | 1 while a received sn
 etcd_server_learner_promote_successes | counter | - | Learners promoted.
 etcd_server_learner_promote_failures | counter | Reason | Learners not promoted, by reason.
 etcd_debugging_server_alarms | gauge | server_id,alarm_type | 1 for each alarm that is raised.
-etcd_disk_wal_fsync_duration_seconds | histogram | - | From handing a batch to the log until it is durable.
+etcd_disk_wal_fsync_duration_seconds | histogram | - | From handing a batch to the log until it is durable; unlike in etcd, with the write and the wait for an earlier sync.
 etcd_disk_wal_write_bytes_total | gauge | - | Bytes written to the log.
-etcd_disk_backend_commit_duration_seconds | histogram | - | From handing a transaction to the database until it is durable.
+etcd_disk_backend_commit_duration_seconds | histogram | - | From handing a transaction to the database until it is durable; unlike in etcd, no request waits for it.
 etcd_disk_backend_snapshot_duration_seconds | histogram | - | Streaming a snapshot of the database.
 etcd_disk_backend_defrag_duration_seconds | histogram | - | Defragmenting the database.
 etcd_disk_defrag_inflight | gauge | - | 1 while the database is defragmented.
 etcd_mvcc_db_total_size_in_bytes | gauge | - | Size of the database file.
 etcd_mvcc_db_total_size_in_use_in_bytes | gauge | - | Part of it that holds data.
 etcd_mvcc_put_total | counter | - | Keys written.
-etcd_mvcc_delete_total | counter | - | Keys deleted.
-etcd_mvcc_range_total | counter | - | Ranges asked for.
-etcd_mvcc_txn_total | counter | - | Transactions asked for.
+etcd_mvcc_delete_total | counter | - | Keys deleted; etcd counts requests.
+etcd_mvcc_range_total | counter | - | Ranges that clients asked for, without nested ones.
+etcd_mvcc_txn_total | counter | - | Transactions that clients asked for, without nested ones.
 etcd_debugging_mvcc_current_revision | gauge | - | Current revision of the store.
 etcd_debugging_mvcc_compact_revision | gauge | - | Revision up to which the store is compacted.
 etcd_debugging_mvcc_events_total | counter | - | Events sent to watches.
 etcd_debugging_mvcc_watch_stream_total | gauge | - | Open watch streams.
 etcd_debugging_mvcc_watcher_total | gauge | - | Open watches.
 etcd_debugging_mvcc_slow_watcher_total | gauge | - | Watches behind the current revision.
-etcd_network_client_grpc_received_bytes_total | counter | - | Bytes received from gRPC clients.
-etcd_network_client_grpc_sent_bytes_total | counter | - | Bytes sent to gRPC clients.
+etcd_network_client_grpc_received_bytes_total | counter | - | Bytes received from gRPC clients; unlike in etcd, with those of HTTP/2.
+etcd_network_client_grpc_sent_bytes_total | counter | - | Bytes sent to gRPC clients; unlike in etcd, with those of HTTP/2.
 etcd_network_active_peers | gauge | Local,Remote | 1 for each member that is connected.
 etcd_network_known_peers | gauge | Local,Remote | 1 for each member, this one included.
 etcd_network_disconnected_peers_total | counter | Local,Remote | Lost connections to other members.
@@ -89,7 +90,7 @@ quorate_transport_thread_connections | gauge | thread | Open client connections 
 quorate_transport_cached_gets_total | counter | - | Gets that connection threads answered from the key cache.
 quorate_tls_expiry_timestamp_seconds | gauge | scope,kind | When the first certificate of a file in force expires, in seconds since 1970.
 etcd_server_feature_enabled | gauge | name,stage | 1 for each feature gate that is on.
-etcd_server_request_duration_seconds | histogram | type,success | Duration of unary requests.
+etcd_server_request_duration_seconds | histogram | type,success | Duration of clients' unary requests; a refused write is no success.
 etcd_server_range_duration_seconds | histogram | success | Duration of ranges, without the wait for the leader.
 etcd_server_apply_duration_seconds | histogram | version,op,success | Applying one operation (--metrics=extensive).
 etcd_mvcc_hash_duration_seconds | histogram | - | Duration of Hash calls.
@@ -105,7 +106,7 @@ etcd_debugging_mvcc_total_put_size_in_bytes | gauge | - | Bytes of the keys and 
 etcd_debugging_mvcc_db_compaction_keys_total | counter | - | Old versions removed by compaction.
 etcd_debugging_mvcc_db_compaction_last | gauge | - | Unix time at which the last compaction ended, or 0.
 etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds | histogram | - | One slice of a compaction.
-etcd_debugging_mvcc_db_compaction_total_duration_milliseconds | histogram | - | A whole compaction.
+etcd_debugging_mvcc_db_compaction_total_duration_milliseconds | histogram | - | A whole compaction; one of revisions that are still in memory counts as two.
 process_virtual_memory_max_bytes | gauge | - | Limit on the address space of this process.
 process_network_receive_bytes_total | counter | - | Bytes received in the network namespace of this process.
 process_network_transmit_bytes_total | counter | - | Bytes sent in the network namespace of this process.
@@ -139,7 +140,7 @@ quorate_leases | gauge | - | Leases that exist.
 quorate_user_certificate_expiry_timestamp_seconds | gauge | user | When the last listed certificate of a user ends, if that is within 14 days before or after now.
 quorate_tls_last_reload_successful | gauge | scope,kind | 0 while a TLS file is unusable and its previous contents are in force.
 quorate_tls_refused_total | counter | scope,reason | TLS connections refused, or closed after a revocation.
-grpc_server_started_total | counter | grpc_type,grpc_service,grpc_method | Calls begun.
+grpc_server_started_total | counter | grpc_type,grpc_service,grpc_method | Calls begun; unlike in etcd, also those that are too large or malformed.
 grpc_server_handled_total | counter | grpc_type,grpc_service,grpc_method,grpc_code | Calls ended, by status.
 grpc_server_msg_received_total | counter | grpc_type,grpc_service,grpc_method | Messages received.
 grpc_server_msg_sent_total | counter | grpc_type,grpc_service,grpc_method | Messages sent.
