@@ -29,7 +29,7 @@ const OLDEST_MINOR = 27;
 /** Huge, and little of them runs. Without inlining they compile in three quarters of the time. */
 const BULKY = ['k8s.io/api', 'k8s.io/apiserver', 'k8s.io/client-go', 'github.com/aws'];
 /** Debug information would only take time. */
-const COMPILER_FLAGS = [
+export const COMPILER_FLAGS = [
   '-trimpath',
   '-ldflags=-s -w',
   '-gcflags=all=-dwarf=false',

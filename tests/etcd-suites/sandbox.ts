@@ -1,0 +1,130 @@
+/**
+ * Runs one of etcd's tests in namespaces of its own. The tests use fixed ports and name outside addresses, so
+ * each gets a network with only loopback, and all that it has started ends with it.
+ */
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type ServerCommand, spawnBound } from '@quorate/testing';
+import { MODULE } from './suites.ts';
+
+export interface Programs {
+  /** The folder of etcd's test module. */
+  readonly module: string;
+  /** The folder with the real `etcd` and `etcdctl`. */
+  readonly reference: string;
+  readonly server: ServerCommand;
+  /** Our command line, which stands in for `etcdutl`. */
+  readonly ctl: string;
+}
+
+export interface Job {
+  readonly suite: string;
+  readonly package: string;
+  readonly program: string;
+  readonly test: string;
+}
+
+export interface Run {
+  readonly output: string;
+  readonly exitCode: number | null;
+  /** Whether the test started our executable. */
+  readonly reachedUs: boolean;
+}
+
+export const UNSHARE = ['--map-root-user', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
+const TIME_LIMIT = '20m';
+
+/**
+ * @param silenceMs a test that prints nothing for so long is taken to hang
+ * @param reports the folder in which a failed robustness test leaves its history
+ */
+export async function runInSandbox(
+  programs: Programs,
+  job: Job,
+  silenceMs: number,
+  reports: string,
+): Promise<Run> {
+  const top = mkdtempSync(join(tmpdir(), 'es-'));
+  try {
+    const started = join(top, 'started');
+    const cwd = layOut(top, programs, job.package, started);
+    const pattern = job.test.replace(/[^/]+/g, '^$&$$');
+    const flags = ['-test.v', `-test.timeout=${TIME_LIMIT}`, `-test.run=${pattern}`];
+    // The shell stays, as the first process of a namespace must collect orphans and ignores most signals.
+    const shell = ['sh', '-c', 'ip link set lo up && "$@"; exit $?', 'sh', job.program, ...flags];
+    const child = spawnBound('unshare', [...UNSHARE, ...shell], {
+      cwd,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: {
+        PATH: process.env.PATH,
+        // Without its cache of compiled code, a member's start takes several times as long.
+        HOME: process.env.HOME,
+        XDG_CACHE_HOME: process.env.XDG_CACHE_HOME,
+        TMPDIR: top,
+        RESULTS_DIR: reports,
+        // Copies what the members print into the test's output.
+        EXPECT_DEBUG: '1',
+        QUORATE_SERVER: join(top, 'bin', 'etcd'),
+        QUORATE_LOG_READER: join(top, 'bin', 'read-log'),
+      },
+    });
+    const chunks: Buffer[] = [];
+    const silence = setTimeout(() => {
+      chunks.push(Buffer.from(`\nStopped after ${silenceMs / 1000} s without output.\n`));
+      child.kill('SIGKILL');
+    }, silenceMs);
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on('data', (chunk: Buffer) => {
+        chunks.push(chunk);
+        silence.refresh();
+      });
+    }
+    const exitCode = await new Promise<number | null>((resolve, reject) =>
+      child.once('close', resolve).once('error', reject),
+    );
+    clearTimeout(silence);
+    return { output: Buffer.concat(chunks).toString(), exitCode, reachedUs: existsSync(started) };
+  } finally {
+    rmSync(top, { recursive: true, force: true, maxRetries: 5 });
+  }
+}
+
+/** Imitates etcd's repository, in which the tests look for programs and certificates by relative paths. */
+function layOut(top: string, programs: Programs, path: string, started: string): string {
+  const cwd = join(top, 'tests', path);
+  mkdirSync(cwd, { recursive: true });
+  for (const place of new Set([join(top, 'tests/fixtures'), join(cwd, '../fixtures')]))
+    symlinkSync(join(programs.module, 'fixtures'), place);
+  if (path.startsWith('integration')) {
+    const expired = 'integration/fixtures-expired';
+    symlinkSync(join(programs.module, expired), join(top, 'tests', expired));
+  }
+  mkdirSync(join(top, 'bin'));
+  const script = (name: string, ...lines: string[]): void =>
+    writeFileSync(join(top, 'bin', name), ['#!/bin/sh', ...lines, ''].join('\n'), { mode: 0o755 });
+  const node = programs.server.program;
+  script(
+    'etcd',
+    'case "$1" in',
+    // The tests choose flags by this line, which ours calls "etcd API Version".
+    `--version) echo 'etcd Version: ${MODULE.split('@v')[1]}'; exit;;`,
+    // These two are no servers, but stand in front of ours.
+    `grpc-proxy|gateway) ${exec(join(programs.reference, 'etcd'))};;`,
+    'esac',
+    `: > ${quote(started)}`,
+    exec(node, ...programs.server.leading),
+  );
+  script('etcdutl', exec(node, programs.ctl));
+  script('read-log', exec(node, '--conditions=@quorate/source', join(import.meta.dirname, 'read-log.ts')));
+  symlinkSync(join(programs.reference, 'etcdctl'), join(top, 'bin', 'etcdctl'));
+  return cwd;
+}
+
+function exec(...words: string[]): string {
+  return `exec ${words.map(quote).join(' ')} "$@"`;
+}
+
+function quote(word: string): string {
+  return `'${word.replaceAll("'", `'\\''`)}'`;
+}
