@@ -21,7 +21,7 @@ import { Digests } from './digests.ts';
 import { ApplyError, messageOf, RaftNodeError } from './errors.ts';
 import { FoundingGuard } from './founding.ts';
 import { Goals } from './goals.ts';
-import { LeaderDuties } from './leader-duties.ts';
+import { type DutiesHost, LeaderDuties } from './leader-duties.ts';
 import type { Member, Membership } from './membership.ts';
 import type { Settings } from './options.ts';
 import { Outbox } from './outbox.ts';
@@ -47,7 +47,7 @@ export interface RaftNodeEvents {
   stop: [reason: RaftNodeError];
 }
 
-export class Replica implements ApplierHost, PeersHost, SnapshotsHost {
+export class Replica implements ApplierHost, DutiesHost, PeersHost, SnapshotsHost {
   readonly settings: Settings;
   readonly raft: RawNode;
   readonly loop: ReadyLoop;
