@@ -19,7 +19,6 @@ async function start(keys: number, config: Partial<MemberConfig> = {}) {
   // The other members have no such limit, and must refuse all the same.
   const member = cluster.others(await cluster.leader())[0]!;
   Object.assign(member.limits, { maxCallBytes: 400_000, maxRequestBytes: 100_000 });
-  await cluster.eventually(() => config.holdFeatureLevel === true || member.hasFeature('answer-limits'));
   for (let at = 0; at < keys; at++) await ask(cluster, member, Put, { key: keyOf(at), value });
   const expectRevision = async (revision: number) => {
     await cluster.settled();
@@ -30,7 +29,7 @@ async function start(keys: number, config: Partial<MemberConfig> = {}) {
 }
 
 test.each([false, true])(
-  'every kind of answer counts (an older member may run: %s)',
+  'every kind of answer counts (the feature level is held: %s)',
   async (holdFeatureLevel) => {
     const { cluster, member, expectRevision } = await start(30, { holdFeatureLevel });
     const txn = (...steps: object[]) => ask(cluster, member, Txn, { success: [{ requestPut }, ...steps] });

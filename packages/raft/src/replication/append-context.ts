@@ -3,7 +3,7 @@
  *
  * Under light load every append is followed by an empty one, which only says how far the log is committed or
  * durable. Acknowledging it would add a message but no information, so the flag asks for no response.
- * Rejections are still sent, and probes never set it. An older follower responds anyway, which is harmless.
+ * Rejections are still sent, and probes never set it.
  */
 
 /** @param announced see `early-commit.ts`; 0 for none */

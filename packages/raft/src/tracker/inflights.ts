@@ -7,9 +7,8 @@ import { assert } from '../errors.ts';
 export class Inflights {
   readonly #maxCount: number;
   readonly #maxBytes: number;
-  #indexes: number[] = [];
-  #sizes: number[] = [];
-  #start = 0;
+  /** Oldest first. */
+  readonly #appends: { readonly lastIndex: number; readonly bytes: number }[] = [];
   #bytes = 0;
 
   constructor(limits: { maxCount: number; maxBytes: number }) {
@@ -18,7 +17,7 @@ export class Inflights {
   }
 
   get count(): number {
-    return this.#indexes.length - this.#start;
+    return this.#appends.length;
   }
 
   get bytes(): number {
@@ -33,29 +32,23 @@ export class Inflights {
   /** Notes an append whose last entry is `lastIndex`. */
   add(lastIndex: number, bytes: number): void {
     assert(!this.full, 'inflights: an append is sent only while the window is open');
-    assert(this.count === 0 || this.#indexes.at(-1)! < lastIndex, 'inflights: indexes rise', lastIndex);
-    this.#indexes.push(lastIndex);
-    this.#sizes.push(bytes);
+    assert(
+      this.count === 0 || this.#appends.at(-1)!.lastIndex < lastIndex,
+      'inflights: indexes rise',
+      lastIndex,
+    );
+    this.#appends.push({ lastIndex, bytes });
     this.#bytes += bytes;
   }
 
   /** Frees every append whose last entry is at or below `index`. */
   freeTo(index: number): void {
-    while (this.count > 0 && this.#indexes[this.#start]! <= index) {
-      this.#bytes -= this.#sizes[this.#start]!;
-      this.#start += 1;
-    }
-    if (this.#start > 32 && this.#start * 2 > this.#indexes.length) {
-      this.#indexes = this.#indexes.slice(this.#start);
-      this.#sizes = this.#sizes.slice(this.#start);
-      this.#start = 0;
-    }
+    while (this.count > 0 && this.#appends[0]!.lastIndex <= index)
+      this.#bytes -= this.#appends.shift()!.bytes;
   }
 
   reset(): void {
-    this.#indexes = [];
-    this.#sizes = [];
-    this.#start = 0;
+    this.#appends.length = 0;
     this.#bytes = 0;
   }
 }

@@ -31,9 +31,7 @@ export function onRefusal(network: Network, refused: (change: RefusedChange) => 
   });
 }
 
-/**
- * If this fails, as it does with an older release, the follower goes on trying until its request times out.
- */
+/** If this fails, the follower goes on trying until its request times out. */
 export function callRefusal(network: Network, to: bigint, change: RefusedChange, timeoutMs: number): void {
   const code = Buffer.from(change.code, 'utf8');
   const header = Buffer.alloc(HEADER_BYTES);

@@ -3,7 +3,6 @@ import { memoryBackend, openStore, type Store } from '@quorate/mvcc';
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
 import type { Operation } from '../apply/operations.ts';
-import { AuthStore } from '../auth/auth-store.ts';
 import type { Env } from '../env.ts';
 import { Members } from '../membership/members.ts';
 import { NO_PEERS } from '../transport/network.ts';
@@ -45,7 +44,6 @@ function monitor(peers: readonly (string | null)[], serverVersion = '3.7.0', isL
           else done(null, Buffer.from(answer));
         },
       },
-      auth: new AuthStore(store),
       memberId: 1n,
       isLeader,
       ended: false,

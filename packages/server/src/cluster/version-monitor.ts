@@ -14,7 +14,7 @@ import {
   parseVersion,
   type Version,
 } from '../membership/cluster-version.ts';
-import { levelOfFeature, splitLevel, withLevel } from '../membership/features.ts';
+import { splitLevel, withLevel } from '../membership/features.ts';
 import type { Members } from '../membership/members.ts';
 
 const METHOD = 'version';
@@ -26,7 +26,7 @@ const CALL_TIMEOUT_MS = 2_000;
 
 type LocalMember = Pick<
   ActingHost,
-  'env' | 'network' | 'auth' | 'memberId' | 'isLeader' | 'ended' | 'proposeInternal'
+  'env' | 'network' | 'memberId' | 'isLeader' | 'ended' | 'proposeInternal'
 >;
 
 interface Range {
@@ -108,7 +108,7 @@ export class VersionMonitor {
 
   #decide(answers: Range | null): Operation | null {
     const { clusterVersion, downgradeTarget, featureLevel } = this.#members;
-    const level = Math.max(featureLevel, answers?.lowestLevel ?? this.#levelWithoutAnswers());
+    const level = Math.max(featureLevel, answers?.lowestLevel ?? 0);
     const change = (version: string): Operation | null =>
       version === clusterVersion && level === featureLevel
         ? null
@@ -125,15 +125,6 @@ export class VersionMonitor {
     const current = parseVersion(clusterVersion);
     const rises = current === null || compareVersions(current, lowest) < 0;
     return change(rises ? clusterVersionOf(lowest) : clusterVersion);
-  }
-
-  /**
-   * Only a restored cluster has authentication before it has a version. It has required proof on the peer
-   * port from its start, and a member that has not come up yet must not end that.
-   */
-  #levelWithoutAnswers(): number {
-    const isRestored = this.#members.clusterVersion === null && this.#member.auth.isRestricted;
-    return isRestored ? Math.min(this.#ownLevel, levelOfFeature('member-keys')) : 0;
   }
 
   #propose(operation: Operation): void {

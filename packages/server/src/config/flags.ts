@@ -50,7 +50,7 @@ const GROUPS = {
     'election-timeout': used('uint', '1000',
       'Milliseconds without a leader before an election; at least 5 heartbeats.'),
     'initial-election-tick-advance': used('bool', 'true',
-      'Whether a member waits less for an election once it reaches a quorum.'),
+      'Whether a member with pre-vote campaigns as soon as it reaches a quorum.'),
     'listen-peer-urls': used('urls', 'http://localhost:2380', 'Where other members connect.'),
     'listen-client-urls': used('urls', 'http://localhost:2379',
       'Where clients connect: http[s]://IP:PORT or unix[s]:///PATH, separated by commas.'),

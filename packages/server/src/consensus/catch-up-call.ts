@@ -15,7 +15,7 @@ export function onCatchUp(network: Network, catchUp: (done: Done) => void): void
   });
 }
 
-/** @param done gets an error if `to` is too slow, unreachable, or of a release without this call */
+/** @param done gets an error if `to` is too slow or unreachable */
 export function callCatchUp(network: Network, to: bigint, timeoutMs: number, done: Done): void {
   network.call(to, METHOD, NO_DATA, timeoutMs, (error) => done(error));
 }

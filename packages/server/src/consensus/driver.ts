@@ -89,8 +89,6 @@ export interface DriverOptions {
   checkForwarded?(entries: readonly Entry[]): void;
   /** Gives a leader's proposals their time. Schedule a turn once it is set. */
   readonly clock?: ClusterTime;
-  /** Whether entries have a time. If not, the peers may be of a release that cannot tell it. */
-  hasStamps?(): boolean;
   /** Whether a forwarded configuration change is safe now. If not, that copy is dropped for good. */
   admitsChange?(entry: Entry, from: NodeId): boolean;
   /** Receives each entry that this member appends as the leader, before any other member has it. */
@@ -416,14 +414,10 @@ export class Driver {
     // The driver's own copies do not reflect a heartbeat of this turn yet.
     const { role, leader } = node;
     if (role === 'leader' && clock?.isSet === false) {
-      // An entry of an earlier term that is not applied yet may raise the feature level.
-      const isTimeless = this.#options.appliedTerm() === node.term && this.#options.hasStamps?.() === false;
-      if (!isTimeless) {
-        this.#batcher.delay();
-        return;
-      }
+      this.#batcher.delay();
+      return;
     }
-    const timeMs = role === 'leader' && clock?.isSet ? clock.nowMs() : null;
+    const timeMs = role === 'leader' ? (clock?.nowMs() ?? null) : null;
     // Raft sends nothing while a snapshot is installed, and would keep them beyond their deadlines.
     if (this.#paused) this.#batcher.delay();
     // A forwarded proposal is never resent to the same leader. The next tick, at the latest, tries again.

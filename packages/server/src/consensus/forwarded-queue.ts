@@ -6,7 +6,7 @@ import type { Message, RawNode } from '@quorate/raft';
 
 /** What a follower forwards before it sees some of it applied. The transport queues twice as much. */
 export const FORWARD_WINDOW_BYTES = 16 * 1024 * 1024;
-/** Followers of older releases have no window. */
+/** There may be several followers, and each opens its window anew when it has lost messages. */
 const MAX_QUEUED_BYTES = 8 * FORWARD_WINDOW_BYTES;
 /** What a queued entry takes apart from its data, so that empty ones are bounded too. */
 const ENTRY_OVERHEAD_BYTES = 200;

@@ -10,7 +10,6 @@ import type { Presence } from '../transport/network.ts';
 import { callCatchUp } from './catch-up-call.ts';
 import type { Driver } from './driver.ts';
 import { EarlyElection } from './early-election.ts';
-import { ElectionTickAdvance } from './election-tick-advance.ts';
 import { assess, HEALTHY, isHung, type Sample, type Verdict } from './health.ts';
 import type { ConsensusHost } from './host.ts';
 import { followersOf } from './successor.ts';
@@ -30,7 +29,6 @@ export class LeaderWatch {
   readonly #driver: Driver;
   readonly #electionTicks: number;
   readonly #earlyElection: EarlyElection | null;
-  readonly #tickAdvance: ElectionTickAdvance | null;
   #health = HEALTHY;
   /** The members to which messages were dropped since the last sample. */
   readonly #unreachable = new Set<NodeId>();
@@ -39,12 +37,10 @@ export class LeaderWatch {
   readonly #gaveWayMs = new Map<NodeId, number>();
 
   constructor(member: ConsensusHost, node: RawNode, driver: Driver) {
-    const { preVote, advanceFirstElection } = member.config;
     this.#member = member;
     this.#driver = driver;
     this.#electionTicks = electionTicksOf(member.config);
-    this.#earlyElection = preVote ? new EarlyElection(member, node, driver) : null;
-    this.#tickAdvance = advanceFirstElection && !preVote ? new ElectionTickAdvance(member, node) : null;
+    this.#earlyElection = member.config.preVote ? new EarlyElection(member, node, driver) : null;
     member.network.onCall(GIVING_WAY_CALL, (from, _request, done) => {
       this.#gaveWayMs.set(from, member.env.monotonicMs());
       done(null, NO_DATA);
@@ -73,7 +69,6 @@ export class LeaderWatch {
 
   /** @param blockedIndex the entry that waits for the store, or null */
   tick(nowMs: number, blockedIndex: number | null): void {
-    this.#tickAdvance?.tick(nowMs);
     const sample = this.#takeSample(nowMs, blockedIndex);
     const { health, verdicts } = assess(this.#health, sample, this.#electionTicks);
     this.#health = health;

@@ -184,7 +184,6 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
       appliedTerm: () => store.appliedTerm,
       checkForwarded,
       clock: this.clock,
-      hasStamps: () => this.hasFeature('stamps'),
       admitsChange: (entry, from) => this.cluster.admitsForwarded(entry, from),
       onCommitted: (entries) => this.#applyLoop.push(entries),
       onSnapshot: (snapshot, restartLog) => {

@@ -7,7 +7,7 @@ import { encodeConfChange } from '@quorate/raft';
 import type { Applied } from '../apply/applier.ts';
 import { decodeEntry, EntryError } from '../apply/entry-codec.ts';
 import { levelOfOperation, type Operation } from '../apply/operations.ts';
-import { NO_STAMP, Stamps } from '../apply/stamp.ts';
+import { Stamps } from '../apply/stamp.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import type { Driver } from '../consensus/driver.ts';
 import { encodeChecked } from '../consensus/entry-check.ts';
@@ -21,8 +21,7 @@ import type { MemberLifecycle } from './lifecycle.ts';
 import type { MeasuredMember } from './views.ts';
 import type { WriteAdmission } from './write-admission.ts';
 
-interface RequestHost
-  extends Pick<MeasuredMember, 'env' | 'clock' | 'limits' | 'hasFeature' | 'newestTimeline'> {
+interface RequestHost extends Pick<MeasuredMember, 'env' | 'clock' | 'limits' | 'newestTimeline'> {
   readonly featureLevel: number;
   readonly awaitsJump: boolean;
 }
@@ -111,9 +110,7 @@ export class Requests {
       return;
     }
     const sequence = this.#proposals.nextSequence();
-    const stamp = this.#member.hasFeature('stamps')
-      ? this.#stamps.of(operation, this.#member.clock.nowMs(nowMs), caller?.user ?? '', peer)
-      : NO_STAMP;
+    const stamp = this.#stamps.of(operation, this.#member.clock.nowMs(nowMs), caller?.user ?? '', peer);
     let data: Uint8Array;
     try {
       data = encodeChecked(this.#proposals.origin, sequence, operation, caller, stamp);

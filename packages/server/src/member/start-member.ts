@@ -273,9 +273,7 @@ function openNetwork(
     describe: () => ({ clusterVersion: members.clusterVersion, members: members.list() }),
     clusterLevel: () => members.featureLevel,
     keyDirectory: {
-      // Members of level 0 have no keys. A cluster that has just been restored has no version yet.
-      requiresProof: () =>
-        auth.isRestricted && (members.hasFeature('member-keys') || members.clusterVersion === null),
+      requiresProof: () => auth.isRestricted,
       keyOf: (id) => members.keyOf(id),
     },
     judge,

@@ -12,12 +12,13 @@ import type { FeatureLevel } from '../operation/definition.ts';
 
 /** The level of this release. One that names no level has level 0. */
 export const FEATURE_LEVEL: FeatureLevel = 3;
-/** The level of the release before it, to which `--hold-feature-level` keeps the way open. */
+/**
+ * The level of the release before it, to which `--hold-feature-level` keeps the way open. No older release is
+ * let in as a peer, so every member can read what that one reads, whatever the cluster's level is.
+ */
 export const PREVIOUS_LEVEL: FeatureLevel = 2;
 
 const FEATURES = {
-  'answer-limits': 1,
-  stamps: 1,
   'member-keys': 1,
   'charged-claims': 2,
   'move-members': 2,
@@ -35,10 +36,7 @@ export function levelOfFeature(feature: Feature): number {
   return FEATURES[feature];
 }
 
-/**
- * Writes a level into a version's build metadata, as in `3.7.0+level.1`. Releases of level 0 accept and store
- * such a version, whereas a new kind of entry would stop them.
- */
+/** Writes a level into a version's build metadata, as in `3.7.0+level.1`. */
 export function withLevel(version: string, level: number): string {
   return level === 0 ? version : `${version}+level.${level}`;
 }
@@ -51,6 +49,12 @@ export function splitLevel(text: string): { readonly version: string; readonly l
 
 /** Why a release cannot take part in a cluster, or null if it can. */
 export function whyTooOld(releaseLevel: number, clusterLevel: number): string | null {
+  if (releaseLevel < PREVIOUS_LEVEL) {
+    return (
+      `a release of feature level ${releaseLevel} is too old for this cluster, in which one of level ${FEATURE_LEVEL} runs: ` +
+      `upgrade every member to the release of level ${PREVIOUS_LEVEL} first, or stop them all and upgrade them together`
+    );
+  }
   if (releaseLevel >= clusterLevel) return null;
   return (
     `a release of feature level ${releaseLevel} is too old for this cluster, which has level ${clusterLevel}: ` +

@@ -122,8 +122,8 @@ export class Gatekeeper {
   /** Notes the proof of a responder. @param url where it was dialled; null if it has dialled back */
   noteResponder(id: bigint, url: string | null, proof: Proof): void {
     const listed = this.#options.listedUrls(id);
-    // Until proof is required, any route counts. The last step of an upgrade requires it before any key is
-    // registered, and must not cut off a member that cannot be dialled.
+    // Until proof is required, any route counts. Authentication may be turned on before any key is
+    // registered, which must not cut off a member that cannot be dialled.
     if (listed !== undefined && (!this.requiresProof || (url !== null && listed.includes(url))))
       this.#keysAtUrls.set(id, proof.key);
     if (proof.isRequiredThere && !this.requiresProof && this.#isMember(id, proof)) this.#isWarned = true;

@@ -16,11 +16,12 @@
  *     quorate-peer-urls     message streams only, optional: where to reach the caller (see `peer-network.ts`)
  *     quorate-dials-back    control streams only, optional: `1` if the caller takes `dialBack` frames
  *
- * As in etcd, each side refuses a peer that is older than its minimum version or that requires a newer one.
+ * The feature levels decide whether two releases work together. Only the previous release reads the two
+ * server versions, and refuses a caller without them.
  */
 import type { Metadata as RequestMetadata } from '@quorate/grpc-server';
 import { parseUrl } from '../config/urls.ts';
-import { whyTooOld } from '../membership/features.ts';
+import { FEATURE_LEVEL, whyTooOld } from '../membership/features.ts';
 import { formatId } from '../membership/ids.ts';
 import type { RefusalCode } from './errors.ts';
 import { type Frame, FrameKind, jsonFrame } from './frames.ts';
@@ -28,8 +29,7 @@ import type { Claim } from './owner.ts';
 import { decodeProcess, encodeFolder, type Process } from './process.ts';
 
 export const PROTOCOL = '1';
-/** The previous minor version, to allow rolling upgrades. */
-export const MIN_SERVER_VERSION = '3.6.0';
+const MIN_SERVER_VERSION = '3.6.0';
 
 export const LEVEL_FIELD = 'quorate-feature-level';
 export const CHALLENGE_FIELD = 'quorate-challenge';
@@ -56,8 +56,8 @@ export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly serverVersion: string;
-  /** The level of this release (`../membership/features.ts`). Default: 0. */
-  readonly featureLevel?: number;
+  /** The level of this release (`../membership/features.ts`). A test may name another. */
+  readonly featureLevel?: number | undefined;
   readonly incarnation?: string | undefined;
   /** This member's URLs in the applied member list. Default: none. */
   readonly peerUrls?: () => readonly string[];
@@ -65,7 +65,6 @@ export interface Identity {
 
 export interface Caller {
   readonly from: bigint;
-  readonly serverVersion: string;
   readonly featureLevel: number;
   readonly process: Process;
   readonly channel: string;
@@ -118,22 +117,11 @@ export function checkHandshake(
   if (from === own.memberId || (!membership.isKnown(from) && peerUrls.length === 0)) {
     return refuse('PEER_UNKNOWN', `${formatId(from)} is not known as a member of this cluster`);
   }
-  const serverVersion = text('quorate-version');
-  const versions = checkVersions(serverVersion, text('quorate-min-version'), own.serverVersion);
-  if (versions !== null) return refuse('PEER_VERSION', versions);
   const process = decodeProcess(text('quorate-incarnation'), text(FOLDER_FIELD));
   if (process === null) return refuse('PEER_HANDSHAKE', 'the incarnation of the caller cannot be read');
   const dialsBack = text('quorate-dials-back') === '1';
   const featureLevel = parseLevel(metadata.get(LEVEL_FIELD));
-  return {
-    from,
-    serverVersion,
-    featureLevel,
-    process,
-    channel: text('quorate-channel'),
-    peerUrls,
-    dialsBack,
-  };
+  return { from, featureLevel, process, channel: text('quorate-channel'), peerUrls, dialsBack };
 }
 
 export function parseLevel(text: unknown): number {
@@ -158,19 +146,6 @@ function textOf(metadata: Pick<RequestMetadata, 'get'>, name: string): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** @returns why two servers do not work together, or null */
-export function checkVersions(theirs: string, theirMinimum: string, own: string): string | null {
-  const [their, minimum] = [majorMinor(theirs), majorMinor(theirMinimum)];
-  if (their === null || minimum === null) return 'the server version cannot be read';
-  if (their < majorMinor(MIN_SERVER_VERSION)!) {
-    return `server version ${theirs} is too low: ${MIN_SERVER_VERSION} is the oldest that works with ${own}`;
-  }
-  if ((majorMinor(own) ?? 0) < minimum) {
-    return `server version ${theirs} is too high: it works with ${theirMinimum} and later, this is ${own}`;
-  }
-  return null;
-}
-
 /** The metadata that a caller sends. `channel` is given for message streams only. */
 export function handshakeMetadata(
   own: Identity,
@@ -185,7 +160,7 @@ export function handshakeMetadata(
   metadata.set('quorate-to', formatId(to));
   metadata.set('quorate-version', own.serverVersion);
   metadata.set('quorate-min-version', MIN_SERVER_VERSION);
-  metadata.set(LEVEL_FIELD, `${own.featureLevel ?? 0}`);
+  metadata.set(LEVEL_FIELD, `${own.featureLevel ?? FEATURE_LEVEL}`);
   if (own.incarnation !== undefined) metadata.set('quorate-incarnation', own.incarnation);
   if (channel !== undefined) {
     metadata.set('quorate-channel', channel);
@@ -199,8 +174,7 @@ export function handshakeMetadata(
 export function welcomeFrame(own: Identity, process: Process | undefined): Frame {
   return jsonFrame(FrameKind.welcome, {
     memberId: formatId(own.memberId),
-    serverVersion: own.serverVersion,
-    featureLevel: `${own.featureLevel ?? 0}`,
+    featureLevel: `${own.featureLevel ?? FEATURE_LEVEL}`,
     incarnation: own.incarnation,
     folder: process && encodeFolder(process),
   });
@@ -248,10 +222,4 @@ function isAdvertisable(url: string): boolean {
 /** Hexadecimal of at most 64 bits. */
 export function parseId(text: string): bigint | null {
   return /^[0-9a-f]{1,16}$/.test(text) ? BigInt(`0x${text}`) : null;
-}
-
-/** 3.7.1 becomes 3007. */
-function majorMinor(version: string): number | null {
-  const match = /^(\d{1,3})\.(\d{1,3})(?:\.|$)/.exec(version);
-  return match === null ? null : Number(match[1]) * 1_000 + Number(match[2]);
 }

@@ -264,8 +264,6 @@ export class PeerHandlers {
       this.#reportIfLastStream(from);
     };
     call.onCancel(forget);
-    // Tells the caller that it can count on them.
-    if (channel === 'log') sendIfRead(call, UNASKED_PONG);
     this.#peers.onCalledBy(from);
     const traffic = this.#peers.traffic(from);
     const deliver = (message: Uint8Array): void => {

@@ -31,10 +31,8 @@ export interface LinkListener {
   onNoListener(): void;
 }
 
-/** On the log channel a ping may be queued behind many entries, and older members send no pongs unasked. */
-const LOG_TIMEOUT_FACTOR = 5;
-/** Unasked pongs wait behind nothing. Still above 1, since a new connection loses the proposals in flight. */
-const UNASKED_TIMEOUT_FACTOR = 2;
+/** The log channel may be silent for this many times as long, since a new one loses the proposals in flight. */
+const LOG_TIMEOUT_FACTOR = 2;
 
 /** The errors of an attempt that has not reached the peer, so that another route may do better. */
 const NOT_REACHED = new Set(['PEER_UNREACHABLE', 'PEER_TIMEOUT', 'PEER_OTHER_CLUSTER', 'PEER_OTHER_MEMBER']);
@@ -62,8 +60,6 @@ export class Link {
   #attempts = 0;
   #openSinceMs: number | null = null;
   #lastPongMs = 0;
-  /** How long the open stream may go without a pong, as a multiple of `silenceMs`. */
-  #timeoutFactor = 1;
   /** The timestamp in the latest ping that was answered. */
   #lastAckedPingMs = 0;
   #pingArmedMs = 0;
@@ -173,7 +169,6 @@ export class Link {
     this.#openSinceMs = env.monotonicMs();
     this.#lastPongMs = this.#openSinceMs;
     this.#lastAckedPingMs = this.#openSinceMs;
-    this.#timeoutFactor = this.#channel === 'log' ? LOG_TIMEOUT_FACTOR : 1;
     this.#lastRefused = false;
     this.#resumedMs = null;
     this.#armPing();
@@ -187,7 +182,6 @@ export class Link {
     this.#lastPongMs = env.monotonicMs();
     const pingedMs = readNumber(frame);
     if (this.#resumedMs !== null && pingedMs >= this.#resumedMs) this.#resumedMs = null;
-    if (this.#channel === 'log' && pingedMs === 0) this.#timeoutFactor = UNASKED_TIMEOUT_FACTOR;
     // The echoed timestamp is untrusted.
     if (this.#channel !== 'control' || !(pingedMs > this.#lastAckedPingMs && pingedMs <= this.#lastPongMs))
       return;
@@ -277,7 +271,10 @@ export class Link {
         const lateMs = this.#lateMs();
         if (lateMs >= limits.silenceMs) this.#resumedMs = nowMs;
         this.#lastPongMs = Math.min(nowMs, this.#lastPongMs + lateMs);
-        if (nowMs - this.#lastPongMs >= limits.silenceMs * this.#timeoutFactor) {
+        if (
+          nowMs - this.#lastPongMs >=
+          limits.silenceMs * (this.#channel === 'log' ? LOG_TIMEOUT_FACTOR : 1)
+        ) {
           stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
           return;
         }

@@ -14,7 +14,6 @@
 import type { Server as HttpServer } from 'node:http';
 import { createGrpcServer, type GrpcServer, nodeHttpHandOver } from '@quorate/grpc-server';
 import { ThrottledLog } from '../logging/throttled-log.ts';
-import { FEATURE_LEVEL } from '../membership/features.ts';
 import { formatId } from '../membership/ids.ts';
 import type { MemberKey } from '../membership/member-key.ts';
 import { listenOn } from '../tls/listen.ts';
@@ -104,7 +103,7 @@ export class PeerNetwork implements Network {
       clusterId,
       memberId,
       serverVersion,
-      featureLevel: options.featureLevel ?? FEATURE_LEVEL,
+      featureLevel: options.featureLevel,
       incarnation: judge?.own().incarnation,
       peerUrls: () =>
         options.describe().members.find(({ id }) => id === memberId)?.peerUrls ?? initialPeerUrls,

@@ -188,9 +188,7 @@ export class Peer {
           logger.log(`up ${cause}`, 'warn', 'a peer that could not be dialled has dialled back', fields);
         else logger.log(`up ${cause}`, 'info', 'connected to a peer', fields);
         logger.forget(`down ${cause}`);
-        if (channel !== 'control') return;
-        this.#snapshot?.cancelIfSilent();
-        this.#listener.onConnected(this.#controlLink.stream!.process!);
+        if (channel === 'control') this.#listener.onConnected(this.#controlLink.stream!.process!);
       },
       onNoListener: () => {
         if (channel === 'control') this.#listener.onNoListener();

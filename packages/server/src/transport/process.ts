@@ -6,7 +6,7 @@ export const LINEAGE_LENGTH = 50;
 export const START = /^[0-9a-f]{16}$/;
 
 export interface Process {
-  /** Random, and new at each start. Empty for a release that has none. */
+  /** Random, and new at each start. */
   readonly incarnation: string;
   /** The latest starts of its data folder, the newest first. Empty for a release that keeps none. */
   readonly lineage: readonly string[];

@@ -20,9 +20,6 @@ import type { PeerContext, Route } from './options.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import type { PeerTraffic } from './traffic.ts';
 
-/** In `silenceMs`. The receiver hangs up after as long a silence, so little is lost by giving up then. */
-const DEAD_FACTOR = 4;
-
 export class SnapshotSender {
   /** Whether the handshake has succeeded. */
   wasOpen = false;
@@ -41,9 +38,6 @@ export class SnapshotSender {
   #rateTimer: Timer | null = null;
   #progressMs: number;
   #stallTimer: Timer | null = null;
-  /** When the last frame arrived. */
-  #heardMs: number;
-  #silenceTimer: Timer | null = null;
 
   /** @param done called once, after `content` has been closed */
   constructor(context: PeerContext, route: Route, message: Uint8Array, content: SnapshotContent, done: Done) {
@@ -52,7 +46,6 @@ export class SnapshotSender {
     this.#done = done;
     const { env, traffic } = context;
     this.#progressMs = env.monotonicMs();
-    this.#heardMs = this.#progressMs;
     this.#recordOutcome = traffic.snapshotsSent.begin(this.#progressMs);
     this.#stream = new OutgoingStream(context, route, 'snapshot', {
       onOpen: () => {
@@ -74,21 +67,6 @@ export class SnapshotSender {
 
   recheck(): void {
     this.#stream.recheck();
-  }
-
-  /**
-   * Used when the peer is reachable again. If it hung up meanwhile, TCP's backoff hides that for long. One
-   * that was only paused gets time to show life, since a new transfer starts from the beginning.
-   */
-  cancelIfSilent(): void {
-    const { env, limits } = this.#context;
-    this.#silenceTimer?.cancel();
-    this.#silenceTimer = env.setTimer(limits.silenceMs, () => {
-      env.afterPoll(() => {
-        if (env.monotonicMs() - this.#heardMs < DEAD_FACTOR * limits.silenceMs) return;
-        this.#stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
-      });
-    });
   }
 
   #pull(): void {
@@ -134,7 +112,6 @@ export class SnapshotSender {
   }
 
   #receive(received: Frame): void {
-    this.#heardMs = this.#context.env.monotonicMs();
     switch (received.kind) {
       case FrameKind.taken: {
         const taken = readNumber(received);
@@ -186,7 +163,6 @@ export class SnapshotSender {
     this.#ended = true;
     this.#rateTimer?.cancel();
     this.#stallTimer?.cancel();
-    this.#silenceTimer?.cancel();
     const { env, traffic } = this.#context;
     if (error !== null) traffic.sentFailures++;
     this.#recordOutcome(error === null, env.monotonicMs());

@@ -99,7 +99,7 @@ export class Rig {
       { dataDirectory, maxLogBacklogBytes: 2 ** 30, ...small, ...config },
       (world) => ({ ...world, env: { ...world.env, wallMs: () => this.timeMs } }),
     );
-    await eventually(() => expect(member.isPublished && member.hasFeature('stamps')).toBe(true));
+    await eventually(() => expect(member.isPublished && member.featureLevel > 0).toBe(true));
     // Only the backup's time runs fast, and not while it stops, so that no timeout gets shorter.
     let speed = SPEED;
     const env: Env = {

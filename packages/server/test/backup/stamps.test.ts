@@ -1,11 +1,9 @@
 import { Origin } from '@quorate/proto';
 import { expect, test } from 'vitest';
-import { eventually } from './rig.ts';
 import { addSegments, withSegments } from './scenarios.ts';
 
 test('a restore has the time of every revision, from the snapshot and from the log', async () => {
   const rig = await withSegments(0);
-  await eventually(() => expect(rig.member.hasFeature('stamps')).toBe(true));
   await addSegments(rig, 1);
   await rig.nextSnapshot();
   await addSegments(rig, 2);

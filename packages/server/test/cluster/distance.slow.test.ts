@@ -100,14 +100,13 @@ test('reads and renewals take one round trip beside constant writes too', async 
   }
 });
 
-test('a caller in another term, or of an older release, does not confirm the leader', async () => {
+test('a caller in another term does not confirm the leader', async () => {
   const { leader, callLeader, tripsOf } = await farApart(3);
   for (const term of [leader.term - 1, leader.term + 1])
     expect(await tripsOf(() => callLeader('lease-renew-in-term', withTerm(term, ID_BYTES)))).toBeCloseTo(
       2,
       1,
     );
-  expect(await tripsOf(() => callLeader('lease-renew', ID_BYTES))).toBeCloseTo(2, 1);
 });
 
 test('nor does a leader answer at once while it has not applied the end of the lease', async () => {

@@ -52,12 +52,6 @@ describe('case-06 members that start together', () => {
     }
   });
 
-  test('wait for part of the timeout without pre-vote', async () => {
-    const times = await timesMs({ preVote: false });
-    expect(times[0]).toBeGreaterThan(100);
-    expect(times[times.length / 2]).toBeLessThan(1000);
-  });
-
   test('wait it out with --initial-election-tick-advance=false', async () => {
     expect(Math.min(...(await timesMs({ advanceFirstElection: false })))).toBeGreaterThan(800);
   });

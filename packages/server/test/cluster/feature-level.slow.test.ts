@@ -1,13 +1,12 @@
 /** Members agree on a feature level through the log, and keep out releases that are too old for it. */
 import { expect, test } from 'vitest';
-import { parseVersion } from '../../src/membership/cluster-version.ts';
 import { FEATURE_LEVEL, withLevel } from '../../src/membership/features.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 
 const NAMES = ['a', 'b', 'c'];
 const levels = (cluster: SimCluster) => cluster.running.map(({ featureLevel }) => featureLevel);
 
-/** A member that holds the level reports the same as a release of level 0. */
+/** A member that holds the level offers level 0. */
 async function withOneHolding(): Promise<SimCluster> {
   const cluster = new SimCluster(1, NAMES);
   for (const name of NAMES) await cluster.start(name, NAMES, { holdFeatureLevel: name === 'c' });
@@ -66,8 +65,4 @@ test('a release that is too old for its own data says so, at once and at every s
   const reason = `level ${FEATURE_LEVEL} is too old for this cluster, which has level ${FEATURE_LEVEL + 1}`;
   expect((await cluster.until(member.stopped))?.message).toContain(reason);
   await expect(cluster.start('a')).rejects.toThrow(reason);
-});
-
-test('a version with a level is one that releases of level 0 can read', () => {
-  expect(parseVersion(withLevel('3.7.0', 12))).toEqual({ major: 3, minor: 7 });
 });

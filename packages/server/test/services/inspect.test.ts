@@ -9,7 +9,7 @@ const text = (value) => Buffer.from(value).toString();
 
 async function tenants(size = 1, config = {}) {
   const cluster = await SecuredCluster.start(size, 1, config);
-  await cluster.eventually(() => cluster.running.every((member) => member.hasFeature('stamps')));
+  await cluster.eventually(() => cluster.running.every((member) => member.hasFeature('clock')));
   await cluster.addUser('ann', { 'ann/..ann0': READWRITE });
   await cluster.addUser('bob', { 'bob/..bob0': READWRITE });
   const put = async (user, key, value, more = {}, member = undefined) =>
@@ -62,19 +62,6 @@ describe('time and author', () => {
     await put('ann', 'ann/k', 'v', {}, follower);
     const [{ origin }] = await history('ann/k', follower);
     expect(Math.abs(Number(origin.timeMs) - cluster.env.wallMs())).toBeLessThan(1_000);
-  });
-
-  test('below the feature level, entries keep the form that older members read', async () => {
-    const cluster = await SecuredCluster.start(1, 1, { holdFeatureLevel: true });
-    await cluster.pass(6_000);
-    await cluster.root(KV.Put, { key: bytes('k') });
-    const { appliedIndex } = cluster.entry;
-    expect(cluster.entry.logEntries(appliedIndex, appliedIndex + 1, 1e6)[0].data[0]).toBe(2);
-    expect((await cluster.root(History, { key: bytes('k') })).versions).toMatchObject([
-      { origin: undefined },
-    ]);
-    const timeMs = Math.ceil(cluster.env.wallMs());
-    await expect(cluster.root(RevisionAt, { timeMs })).rejects.toThrow('as old as that time');
   });
 
   test('err-TimeUnknown: a time leads to the revision that was current, as far back as the history goes', async () => {

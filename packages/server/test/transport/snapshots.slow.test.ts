@@ -143,24 +143,6 @@ describe('a snapshot', () => {
     expect(reports).toEqual(['snapshot-ok']);
   });
 
-  test('case-32 whose connection died in a partition fails once the peer answers again', async () => {
-    const { one, two, proxy, reports } = await pair({
-      limits: { silenceMs: 200, handshakeMs: 1_000, snapshotStallMs: 600_000 },
-    });
-    two.onSnapshot(() => {
-      proxy.faults.swallow = true;
-    });
-    one.sendSnapshot(2n, Buffer.from('s'), content());
-    await until(() => proxy.faults.swallow);
-    const severed = [...proxy.accepted];
-    await until(() => severed.every(({ closed }) => closed) && one.connectedSince(2n) === null);
-    // The peer might only be paused, and a new transfer would start from the beginning.
-    expect(reports).toEqual([]);
-    proxy.faults.swallow = false;
-    await until(() => reports.length === 1);
-    expect(reports).toEqual(['snapshot-failed']);
-  });
-
   test('that the receiver does not get on with fails', async () => {
     const { one, two, reports } = await pair({ limits: { snapshotStallMs: 300 } });
     const errors: (Error | null)[] = [];

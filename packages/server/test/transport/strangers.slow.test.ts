@@ -122,10 +122,9 @@ describe('strangers', () => {
     ['who were removed', handshakeMetadata({ ...ME, memberId: REMOVED }, 2n), 'PEER_REMOVED'],
     ['nobody knows', handshakeMetadata({ ...ME, memberId: 77n }, 2n), 'PEER_UNKNOWN'],
     ['who pretend to be this member', handshakeMetadata({ ...ME, memberId: 2n }, 2n), 'PEER_UNKNOWN'],
-    ['who are too old', handshakeMetadata({ ...ME, serverVersion: '3.5.9' }, 2n), 'PEER_VERSION'],
-    ['who want newer', changed((metadata) => metadata.set('quorate-min-version', '3.8.0')), 'PEER_VERSION'],
+    ['who are too old', handshakeMetadata({ ...ME, featureLevel: 1 }, 2n), 'PEER_VERSION'],
     ['of another protocol', changed((metadata) => metadata.set('quorate-protocol', '2')), 'PEER_VERSION'],
-    ['without a version', changed((metadata) => metadata.delete('quorate-version')), 'PEER_VERSION'],
+    ['without a level', changed((metadata) => metadata.delete('quorate-feature-level')), 'PEER_VERSION'],
     ['without a name', changed((metadata) => metadata.delete('quorate-from')), 'PEER_HANDSHAKE'],
     [
       'with an id that is none',

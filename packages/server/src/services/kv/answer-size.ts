@@ -1,7 +1,6 @@
 /** Decides which writes carry a limit for their answer into the log (`../../apply/answer-limit.ts`). */
 
-import { type RangeOptions, type RangeResult, runToEnd, type Steps } from '@quorate/mvcc';
-import { AnswerLimit, MAX_SORTED_LIMIT } from '../../apply/answer-limit.ts';
+import { MAX_SORTED_LIMIT } from '../../apply/answer-limit.ts';
 import type { DeleteRangeOperation, RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
 import { COPIES_OF_RECORDS } from '../../apply/range.ts';
 import type { ServedMember } from '../../member/views.ts';
@@ -15,34 +14,21 @@ const MAX_UNMEASURED_SCANS = 4;
 /**
  * Most writes can be seen to have a small answer, and are returned as they are: no member has to measure
  * them.
- * @throws DomainError ANSWER_TOO_LARGE, and what reading the store does
  */
 export function withAnswerLimit<Write extends DeleteRangeOperation | TxnOperation>(
-  member: Pick<ServedMember, 'limits' | 'store' | 'hasFeature'>,
+  member: Pick<ServedMember, 'limits'>,
   write: Write,
 ): Write {
   const { maxCallBytes, maxRequestBytes } = member.limits;
   const maxAnswerBytes = Math.min(Math.floor(maxCallBytes / COPIES_OF_RECORDS), MAX_ANSWER_BYTES);
-  const reads = readsOf(write, []);
   let records = 0;
   let scans = 0;
-  for (const read of reads) {
+  for (const read of readsOf(write, [])) {
     records += maxRecordsOf(read);
     if (read.rangeEnd.length > 0) scans++;
   }
   if (scans <= MAX_UNMEASURED_SCANS && records * maxRequestBytes <= maxAnswerBytes) return write;
-  if (member.hasFeature('answer-limits')) return { ...write, maxAnswerBytes };
-
-  // An older member could not decode the limit. The present state of this one has to do as an estimate.
-  const limit = new AnswerLimit(maxAnswerBytes);
-  const reader = {
-    // biome-ignore lint/correctness/useYield: the store is read in one step.
-    *rangeInSteps(options: RangeOptions): Steps<RangeResult> {
-      return member.store.rangeSync({ ...options, revision: 0 });
-    },
-  };
-  for (const read of reads) runToEnd(limit.addRange(reader, read));
-  return write;
+  return { ...write, maxAnswerBytes };
 }
 
 /** The ranges and previous values of all branches. */

@@ -95,7 +95,7 @@ test('a leader that does not serve yet is asked again', () => {
 
 test.each([
   { refusal: null, later: [] },
-  { refusal: new Error('the leader lags'), later: Array(3).fill('lease-time-to-live-in-term') },
+  { refusal: new Error('the leader lags'), later: Array(3).fill('lease-times-to-live-in-term') },
 ])('the queries of one turn travel together, and alone after a refusal: $refusal', ({ refusal, later }) => {
   const viewOf = (id: bigint) => (id === 2n ? null : { id, grantedTtlSec: Number(id), remainingMs: 500 });
   const handlers = new Map<string, CallHandler>();

@@ -13,11 +13,9 @@ import {
   type CalledMember,
   decodeView,
   ID_BYTES,
-  IN_TERM,
   MAX_IDS_PER_CALL,
   RENEW,
   serveLeaderCalls,
-  TIME_TO_LIVE,
   TIMES_TO_LIVE,
   VIEW_BYTES,
   withTerm,
@@ -98,7 +96,7 @@ export class LeaseForwarder {
         if (lessor.primary) this.#asPrimary(query, null, () => done(null, lessor.view(id)));
         // A batch fails as a whole, perhaps only because of another lease.
         else if (attempts++ === 0) this.#enqueue(this.#queries, query);
-        else this.#forwardAlone(query);
+        else this.#forwardQueries([query]);
       },
       fail: (error) => done(error, null),
       done,
@@ -210,15 +208,6 @@ export class LeaseForwarder {
     });
   }
 
-  #forwardAlone(query: Query): void {
-    this.#callLeader(TIME_TO_LIVE, [query], (response) => {
-      if (response.length !== 0 && response.length !== VIEW_BYTES) return false;
-      if (!query.abandoned())
-        query.done(null, response.length === 0 ? null : decodeView(response, 0, query.id));
-      return true;
-    });
-  }
-
   /** @param onResponse returns false for a malformed response, which causes a retry */
   #callLeader(
     method: string,
@@ -231,7 +220,7 @@ export class LeaseForwarder {
     this.#inFlight.add(batch);
     const expiresMs = Math.max(...batch.map((pending) => pending.expiresMs));
     const timeoutMs = Math.max(1, expiresMs - env.monotonicMs());
-    network.call(leader, method + IN_TERM, withTerm(term, request), timeoutMs, (error, response) => {
+    network.call(leader, method, withTerm(term, request), timeoutMs, (error, response) => {
       // The leader changed and the batch has already been retried.
       if (!this.#inFlight.delete(batch)) return;
       const isValid = error === null && response !== null && onResponse(bufferOf(response));

@@ -1,15 +1,15 @@
 /**
  * The leader's side of the lease calls between members (`forwarder.ts`):
  *
- * `lease-renew`: ids -> the TTL of each in seconds, 0 if unknown, -1 to retry
- * `lease-time-to-live`: an id -> granted seconds and remaining milliseconds, or empty if unknown
- * `lease-times-to-live`: ids -> those two numbers for each, with -1 seconds if unknown
+ * `RENEW`: ids -> the TTL of each in seconds, 0 if unknown, -1 to retry
+ * `TIME_TO_LIVE`: an id -> granted seconds and remaining milliseconds, or empty if unknown
+ * `TIMES_TO_LIVE`: ids -> those two numbers for each, with -1 seconds if unknown
  *
  * All numbers are 8 bytes. An expired lease answers "retry" until its revocation is applied, then 0
  * (sem-094).
  *
- * The leader first confirms its leadership (`primary.ts`). With the suffix `-in-term`, the request starts
- * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
+ * The leader first confirms its leadership (`primary.ts`). Each request starts with the caller's term. Among
+ * three voters that is confirmation enough, and saves a round trip.
  */
 
 import type { Timer } from '../../env.ts';
@@ -17,10 +17,10 @@ import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
 import type { ServedMember } from '../../member/views.ts';
 import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
 
-export const RENEW = 'lease-renew';
-export const TIME_TO_LIVE = 'lease-time-to-live';
-export const TIMES_TO_LIVE = 'lease-times-to-live';
-export const IN_TERM = '-in-term';
+export const RENEW = 'lease-renew-in-term';
+/** Only the previous release calls it. */
+const TIME_TO_LIVE = 'lease-time-to-live-in-term';
+export const TIMES_TO_LIVE = 'lease-times-to-live-in-term';
 export const ID_BYTES = 8;
 export const VIEW_BYTES = 16;
 export const MAX_IDS_PER_CALL = 1_000;
@@ -35,7 +35,6 @@ type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
 type IsCurrent = (id: bigint) => boolean;
 type Answer = (member: CalledMember, request: Buffer, done: AnswerDone, isCurrent: IsCurrent) => void;
 
-/** The request of a method that ends in `IN_TERM`. */
 export function withTerm(term: number, request: Uint8Array): Uint8Array {
   const bytes = Buffer.allocUnsafe(TERM_BYTES + request.length);
   bytes.writeBigInt64BE(BigInt(term));
@@ -50,14 +49,16 @@ export function serveLeaderCalls(member: CalledMember): void {
 }
 
 function serve(member: CalledMember, method: string, maxIds: number, answer: Answer): void {
-  const handle = (request: Uint8Array, readIndex: number | null, done: AnswerDone): void => {
-    const count = request.length / ID_BYTES;
+  member.network.onCall(method, (from, request, done) => {
+    const count = (request.length - TERM_BYTES) / ID_BYTES;
     if (!Number.isInteger(count) || count < 1 || count > maxIds) {
       done(new Error(`${method} takes 1 to ${maxIds} ids of 8 bytes`), null);
       return;
     }
+    const term = Number(bufferOf(request).readBigInt64BE(0));
+    const readIndex = member.lessor.primary ? member.readIndexFor(from, term) : null;
     // Copied because the ids may be used after this turn.
-    const ids = Buffer.from(request);
+    const ids = Buffer.from(request.subarray(TERM_BYTES));
     const respond = (error: Error | null, onlyLags = false): void => {
       if (error !== null && !onlyLags) done(error, null);
       else answer(member, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
@@ -67,16 +68,6 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
       (readIndex <= member.appliedIndex || idsOf(ids).every((id) => outlivesBacklog(member, id)));
     if (needsNoRound) respond(null);
     else confirmPrimary(member, method === RENEW ? idsOf(ids) : null, respond);
-  };
-  // A follower of the previous release leaves out the term once a leader has refused one of these calls.
-  member.network.onCall(method, (_from, request, done) => handle(request, null, done));
-  member.network.onCall(method + IN_TERM, (from, request, done) => {
-    const term = request.length < TERM_BYTES ? 0 : Number(bufferOf(request).readBigInt64BE(0));
-    handle(
-      request.subarray(TERM_BYTES),
-      member.lessor.primary ? member.readIndexFor(from, term) : null,
-      done,
-    );
   });
 }
 
