@@ -168,7 +168,7 @@ async function serve(
       });
     const transport = createGrpcServer({
       handlers: withPipeline(diagnostics.requests.handlers),
-      env: { ...nodeEnv, afterPoll: (callback) => member.turnEnd.afterPoll(callback) },
+      env: { ...nodeEnv, afterPoll: (callback) => env.afterPoll(callback) },
       keepalive: config.keepalive,
       observer: front.observer,
       isExpress,

@@ -92,7 +92,7 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
         const kind = `${from} ${text(message.subarray(1, 2))}`;
         came.set(kind, [...(came.get(kind) ?? []), message[0]!]);
       });
-      const kinds: readonly MessageKind[] = ['vote', 'heartbeat', 'append'];
+      const kinds: readonly MessageKind[] = ['control', 'append'];
       for (let number = 0; number < 100; number++) {
         for (const kind of kinds) {
           for (const network of [one, three])
@@ -137,7 +137,7 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
       await world.until(() => {
         inside = true;
         one.send(2n, bytes('m'), 'append');
-        one.send(2n, bytes('m'), 'heartbeat');
+        one.send(2n, bytes('m'), 'control');
         inside = false;
         return told(2n, 'unreachable');
       });
@@ -146,7 +146,7 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
     });
 
     test('to somebody who is no peer go nowhere', () => {
-      expect(() => one.send(9n, bytes('m'), 'vote')).not.toThrow();
+      expect(() => one.send(9n, bytes('m'), 'control')).not.toThrow();
     });
   });
 

@@ -26,7 +26,6 @@ import { NO_PEERS } from '../transport/network.ts';
 import { Driver } from './driver.ts';
 import { Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
-import { TurnEnd } from './turn-end.ts';
 import { WalStorage } from './wal-storage.ts';
 
 const TICK_MS = 100;
@@ -62,13 +61,6 @@ function start(options: {
     random: (bound) => env.randomInt(bound),
   });
   const applied: string[] = [];
-  const turnEnd = new TurnEnd(env);
-  /** Applied entries whose end-of-turn callback has run. */
-  const told: string[] = [];
-  const apply = (text: string) => {
-    applied.push(text);
-    turnEnd.afterPoll(() => told.push(text));
-  };
   const failures: Error[] = [];
   const proposals = new Proposals(Number(id));
   const reads = new Reads({ monotonicMs: () => 0 });
@@ -80,7 +72,6 @@ function start(options: {
     snapshots,
     network,
     env: env as unknown as Env,
-    turnEnd,
     proposals,
     reads,
     failpoint: () => {},
@@ -90,7 +81,7 @@ function start(options: {
       appliedTerm = entries.at(-1)!.term;
       for (const entry of entries)
         if (entry.type === EntryType.normal && entry.data.length > 0)
-          apply(Buffer.from(entry.data).toString());
+          applied.push(Buffer.from(entry.data).toString());
       driver.applied(entries.at(-1)!.index);
     },
     onSnapshot: () => {},
@@ -109,7 +100,7 @@ function start(options: {
     driver.scheduleTurn();
   };
   driver.start();
-  return { driver, node, wal, applied, told, failures, propose, read, readResults };
+  return { driver, node, wal, applied, failures, propose, read, readResults };
 }
 
 test.each([
@@ -134,37 +125,6 @@ test.each([
 });
 
 describe('a cluster of one', () => {
-  describe('the end of the turn in which a batch is saved', () => {
-    function applied(count: number, meanwhile: (member: ReturnType<typeof start>) => void = () => {}) {
-      const env = new SimEnv(1);
-      const member = start({ env, disk: new SimDisk(new Random(1)) });
-      env.settle();
-      for (let index = 0; index < count; index++) member.propose(`${index}`);
-      meanwhile(member);
-      while (member.applied.length < count) expect(env.turn()).toBe(true);
-      return { env, member };
-    }
-
-    test('follows at once where nobody waits for anything else', () => {
-      const { member } = applied(2);
-      expect(member.told).toEqual(['0', '1']);
-    });
-
-    test('waits for the sockets after a batch of many', () => {
-      const { env, member } = applied(9);
-      expect(member.told).toEqual([]);
-      env.settle();
-      expect(member.told).toEqual(member.applied);
-    });
-
-    test('waits for the sockets while a read waits, too', () => {
-      const { env, member } = applied(1, ({ read }) => read());
-      expect(member.told).toEqual([]);
-      env.settle();
-      expect(member.told).toEqual(['0']);
-    });
-  });
-
   test('campaigns at once: it leads before the first tick', () => {
     const env = new SimEnv(1);
     const { driver } = start({ env, disk: new SimDisk(new Random(1)) });

@@ -63,7 +63,6 @@ import type { Reads } from './reads.ts';
 import { Stragglers } from './stragglers.ts';
 import { SyncMonitor } from './sync-monitor.ts';
 import { type Tick, Ticker } from './ticker.ts';
-import type { TurnEnd } from './turn-end.ts';
 import type { WalStorage } from './wal-storage.ts';
 
 export interface DriverOptions {
@@ -74,7 +73,6 @@ export interface DriverOptions {
   readonly snapshots: OutgoingSnapshots;
   readonly network: Network;
   readonly env: Env;
-  readonly turnEnd: TurnEnd;
   readonly proposals: Proposals;
   readonly reads: Reads;
   readonly failpoint: Failpoint;
@@ -121,8 +119,6 @@ interface PendingReady {
   awaitsStore: boolean;
 }
 
-/** Up to this many entries, responses are flushed without polling the sockets first (see `TurnEnd`). */
-const SMALL_BATCH_ENTRIES = 8;
 /** A sync below this may block the main thread even if other clients are about. */
 const SHORT_SYNC_MS = 1;
 /** For so long after a read by another client, more are expected. */
@@ -505,7 +501,7 @@ export class Driver {
   }
 
   #append({ entries, messages, snapshot }: Ready, pending: PendingReady, then: (() => void) | null): void {
-    const { wal, failpoint, env, turnEnd, proposals, reads } = this.#options;
+    const { wal, failpoint, env, proposals, reads } = this.#options;
     // If nothing else waits for this thread (no outgoing message, other proposal or read), the WAL may
     // sync on it directly and save the hand-off to the thread pool.
     const isAlone =
@@ -517,7 +513,6 @@ export class Driver {
     const hardState = this.#unsavedHardState;
     this.#unsavedHardState = null;
     const batch = { entries, hardState, mustSync: true, snapshotMarker: snapshot?.meta ?? null, mayBlock };
-    const flushAtOnce = isAlone && entries.length <= SMALL_BATCH_ENTRIES;
     const startedMs = env.monotonicMs();
     if (reads.size > 0) this.#concurrentReadMs = startedMs;
     this.#stragglers.appendStarted(entries, startedMs);
@@ -527,7 +522,6 @@ export class Driver {
       if (this.role === 'leader' && !this.#ended && !wasPassed)
         this.#commitDelay.begin(entries, this.#batcher.count, this.syncs.fastestMs);
       if (error !== null) this.#fail(error);
-      else if (flushAtOnce) turnEnd.runAndFlush(() => this.#onDurable(pending, then));
       else this.#onDurable(pending, then);
     });
   }

@@ -48,22 +48,15 @@ export class MessageSender {
   }
 }
 
-/** Each kind has its own queue in the transport, so that votes and heartbeats never wait behind entries. */
-function kindOf(message: Message): MessageKind {
-  switch (message.type) {
-    case MessageType.vote:
-    case MessageType.voteResponse:
-    case MessageType.preVote:
-    case MessageType.preVoteResponse:
-    case MessageType.timeoutNow:
-      return 'vote';
-    case MessageType.heartbeat:
-    case MessageType.heartbeatResponse:
-    case MessageType.readIndex:
-    case MessageType.readIndexResponse:
-      return 'heartbeat';
-    default:
+function kindOf({ type }: Message): MessageKind {
+  switch (type) {
+    case MessageType.append:
+    case MessageType.appendResponse:
+    case MessageType.propose:
+    case MessageType.transferLeader:
       return 'append';
+    default:
+      return 'control';
   }
 }
 

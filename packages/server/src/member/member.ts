@@ -39,7 +39,6 @@ import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { Proposals } from '../consensus/proposals.ts';
 import { Reads } from '../consensus/reads.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
-import { TurnEnd } from '../consensus/turn-end.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
 import type { Env, LogLevel } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
@@ -75,7 +74,6 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
   readonly clusterId: bigint;
   readonly env: Env;
   readonly clock: ClusterClock;
-  readonly turnEnd: TurnEnd;
   readonly throttle: Throttle;
   readonly network: Network;
   readonly cluster: ClusterAdmin;
@@ -123,7 +121,6 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
     this.memory = openAccounts(env, config);
     this.clusterId = identity.clusterId;
     this.env = env;
-    this.turnEnd = new TurnEnd(env);
     this.throttle = new Throttle(env, this.userLimits);
     this.network = network;
     this.clock = new ClusterClock(this, this.entryTime, () => this.#driver.scheduleTurn());
@@ -175,7 +172,6 @@ export class Member extends AppliedState implements ActingHost, MeasuredMember, 
       network,
       env,
       failpoint,
-      turnEnd: this.turnEnd,
       proposals: this.#proposals,
       reads: this.#reads,
       tickMs: config.heartbeatMs,

@@ -13,7 +13,6 @@ import type { Accounts } from '../config/accounts.ts';
 import type { ActingHost, ConsensusHost, MemberStatus } from '../consensus/host.ts';
 import type { PendingRevocations } from '../consensus/pending-revocations.ts';
 import type { ProposalDone } from '../consensus/proposals.ts';
-import type { TurnEnd } from '../consensus/turn-end.ts';
 import type { Cancellable } from '../errors.ts';
 import type { IdentityGuard } from '../identity/guard.ts';
 import type { Lessor } from '../lease/lessor.ts';
@@ -28,7 +27,6 @@ import type { ActivityMetrics } from './activity-metrics.ts';
 export interface ServedMember
   extends ConsensusHost,
     Pick<ActingHost, 'auth' | 'quotas' | 'confirmRead' | 'abort'> {
-  readonly turnEnd: TurnEnd;
   /** Every buffer that a client can make grow is reserved in one of these. */
   readonly memory: Accounts;
   readonly lessor: Lessor;

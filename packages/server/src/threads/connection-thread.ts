@@ -60,7 +60,7 @@ export class ConnectionThread {
     worker.postMessage({ ...data, connections: this.#connections, pulse: words } satisfies ThreadData);
     this.#channel = new Channel(
       this.#worker,
-      (callback) => member.turnEnd.afterPoll(callback),
+      (callback) => member.env.afterPoll(callback),
       new InputBudget(member.env),
     );
     this.#channel.onObject = (message) => this.#receive(message);

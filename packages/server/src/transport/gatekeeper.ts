@@ -103,14 +103,14 @@ export class Gatekeeper {
    * @throws PeerError unless it is well formed and signed
    */
   verify({ kind, bytes }: Frame, known: Omit<Opening, 'responderChallenge'> & Partial<Opening>): Proof {
-    const wrong = new PeerError('PEER_UNPROVEN', 'the proof of the other end is not valid');
-    if (kind !== FrameKind.proof) throw wrong;
+    const wrong = (): PeerError => new PeerError('PEER_UNPROVEN', 'the proof of the other end is not valid');
+    if (kind !== FrameKind.proof) throw wrong();
     const { challenge, key, signature, endorsements, isRequired } = readJson(bytes, MAX_JSON_BYTES);
     if (typeof challenge !== 'string' || typeof key !== 'string' || typeof signature !== 'string')
-      throw wrong;
+      throw wrong();
     const opening = { responderChallenge: challenge, ...known };
     const signer = opening.caller === this.#options.memberId ? opening.responder : opening.caller;
-    if (!isSignedBy(key, this.#openingStatement(opening, signer), signature)) throw wrong;
+    if (!isSignedBy(key, this.#openingStatement(opening, signer), signature)) throw wrong();
     return {
       key,
       endorsements: readEndorsements(endorsements),

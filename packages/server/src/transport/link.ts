@@ -16,7 +16,7 @@ import type { Timer } from '../env.ts';
 import { PeerError, REFUSAL_STATUS } from './errors.ts';
 import { encodeFrames, type Frame, FrameKind, frameMessages, numberFrame, readNumber } from './frames.ts';
 import type { Channel } from './handshake.ts';
-import type { MessageKind, OutgoingMessage } from './network.ts';
+import type { OutgoingMessage } from './network.ts';
 import type { PeerContext, Route } from './options.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import { SendQueue } from './send-queue.ts';
@@ -123,12 +123,11 @@ export class Link {
     this.#stream?.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
   }
 
-  send(message: OutgoingMessage, kind: MessageKind): void {
-    if (this.#stream === null) {
+  send(message: OutgoingMessage): void {
+    if (this.#stream === null || !this.#queue.push(message)) {
       this.#dropped(1);
       return;
     }
-    this.#dropped(this.#queue.push(kind, message));
     if (this.#flushScheduled || !this.#stream.isOpen) return;
     this.#flushScheduled = true;
     queueMicrotask(() => {

@@ -15,7 +15,8 @@ import type { Done } from '../errors.ts';
 import type { MemberKey } from '../membership/member-key.ts';
 import type { Process } from './process.ts';
 
-export type MessageKind = 'vote' | 'heartbeat' | 'append';
+/** Votes, heartbeats and rounds of reads are `control` messages, which never wait behind entries. */
+export type MessageKind = 'control' | 'append';
 
 /** A snapshot's content, pulled chunk by chunk. `SnapshotSource` of `@quorate/mvcc` is one. */
 export interface SnapshotContent {

@@ -95,7 +95,7 @@ export class Peer {
 
   send(message: OutgoingMessage, kind: MessageKind): void {
     if (kind === 'append') this.#context.traffic.sentAppends++;
-    (kind === 'append' ? this.#logLink : this.#controlLink).send(message, kind);
+    (kind === 'append' ? this.#logLink : this.#controlLink).send(message);
   }
 
   flush(): void {

@@ -6,7 +6,6 @@ import { type Init, WatchRequest, WatchResponse } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
 import { type Accounts, openAccounts } from '../../src/config/accounts.ts';
 import type { MemberLimits } from '../../src/config/member-config.ts';
-import { TurnEnd } from '../../src/consensus/turn-end.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
 import { createWatchService, type WatchService } from '../../src/services/watch/watch.ts';
 import { TestStreamCall } from './calls.ts';
@@ -33,7 +32,6 @@ export function inWords(event: WatchResponse['events'][number]): string {
 
 export class WatchWorld {
   readonly env = new SimEnv(1);
-  readonly turnEnd = new TurnEnd(this.env);
   readonly store = new MemoryStore();
   readonly service: WatchService;
   leader = 1n;
@@ -46,7 +44,6 @@ export class WatchWorld {
     this.service = createWatchService(
       {
         env,
-        turnEnd: this.turnEnd,
         store: store as never,
         limits: { ...TEST_LIMITS, ...options.limits },
         memory: this.memory,

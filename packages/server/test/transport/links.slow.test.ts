@@ -90,7 +90,7 @@ describe('a connection that fails', () => {
     expect(proxy.dialled.size).toBeLessThanOrEqual(4);
     proxy.faults.swallow = false;
     await until(() => {
-      one.send(2n, Buffer.from('again'), 'vote');
+      one.send(2n, Buffer.from('again'), 'control');
       return came.length > 0;
     });
     expect(one.connectedSince(2n)).not.toBeNull();
@@ -152,9 +152,9 @@ describe('a connection that fails', () => {
     const { one, proxy, came } = await pair({ silenceMs: 5_000 });
     proxy.faults.bytesPerSec = 400_000;
     const log = Buffer.alloc(500_000);
-    const vote = Buffer.from('vote');
+    const vote = Buffer.from('control');
     one.send(2n, log, 'append');
-    one.send(2n, vote, 'vote');
+    one.send(2n, vote, 'control');
     await until(() => came.length === 2);
     expect(came.map((message) => message.length)).toEqual([vote.length, log.length]);
   });
@@ -266,7 +266,7 @@ describe('a peer that comes back', () => {
     one.setPeers(new Map([[2n, [url]]]));
     // Queued while dialling, dropped when that failed: both links wait for an hour now.
     one.send(2n, Buffer.from('m'), 'append');
-    one.send(2n, Buffer.from('m'), 'vote');
+    one.send(2n, Buffer.from('m'), 'control');
     await until(() => reports.length > 0);
     const two = await keep(openPeer(2n, { port }));
     two.setPeers(new Map([[1n, [urlOf(one)]]]));

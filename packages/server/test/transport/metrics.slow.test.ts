@@ -105,7 +105,7 @@ test('a peer that goes is lost once, what is sent to it fails, and one that is r
   await two.close();
   await until(() => one.connectedSince(0xabcn) === null);
   await until(() => {
-    one.send(0xabcn, Buffer.alloc(1), 'vote');
+    one.send(0xabcn, Buffer.alloc(1), 'control');
     return trafficOf(one).sentFailures > 1;
   });
   const told = await scrape(one);

@@ -64,8 +64,8 @@ describe('messages', () => {
     expect(one.connectedSince(2n)).toBe(1000);
     network.cut(1n, 2n);
     expect(one.connectedSince(2n)).toBeNull();
-    one.send(2n, Buffer.from('lost'), 'vote');
-    two.send(1n, Buffer.from('kept'), 'vote');
+    one.send(2n, Buffer.from('lost'), 'control');
+    two.send(1n, Buffer.from('kept'), 'control');
     env.advance(10);
     expect(came).toEqual(['kept']);
     expect(reports).toEqual([{ to: 2n, what: 'unreachable' }]);
@@ -79,7 +79,7 @@ describe('messages', () => {
     two.onMessage((_from, message) => came.push(text(message)!));
     two.setPeers(new Map([[1n, []]]));
     two.setPeers(new Map());
-    one.send(2n, Buffer.from('from the past'), 'vote');
+    one.send(2n, Buffer.from('from the past'), 'control');
     env.advance(10);
     expect(came).toEqual([]);
   });

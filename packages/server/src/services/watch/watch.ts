@@ -33,7 +33,6 @@ export interface WatchService extends Service {
 export type WatchMember = Pick<
   ServedMember,
   | 'env'
-  | 'turnEnd'
   | 'store'
   | 'limits'
   | 'memory'
@@ -47,19 +46,12 @@ export type WatchMember = Pick<
 >;
 
 export function createWatchService(member: WatchMember, header: ResponseHeader): WatchService {
-  const { env, turnEnd } = member;
-  const runtime = {
-    monotonicMs: () => env.monotonicMs(),
-    setTimer: (delayMs: number, callback: () => void) => env.setTimer(delayMs, callback),
-    afterPoll: (callback: () => void) => turnEnd.afterPoll(callback),
-    scheduler: env.scheduler,
-    randomInt: (bound: number) => env.randomInt(bound),
-  };
+  const { env } = member;
   const log = new ThrottledLog(env, LOG_INTERVAL_MS);
   const { replays, responses, watches } = member.memory;
   // The transport's own sum lacks HTTP and WebSocket streams, and what is on its way to another thread.
   const isShortOfMemory = (): boolean => replays.isFull || responses.isFull;
-  const hub = new WatchHub(member.store, runtime, {
+  const hub = new WatchHub(member.store, env, {
     isShortOfMemory,
     progressIntervalMs: Math.max(MIN_PROGRESS_INTERVAL_MS, member.limits.watchProgressIntervalMs),
     maxPreviousBytes: member.limits.maxCallBytes / COPIES_OF_RECORDS,
