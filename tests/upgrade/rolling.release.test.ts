@@ -1,7 +1,6 @@
 /**
- * A cluster under load goes from an earlier build to this one and back, one member at a time. The checkers
- * of the fault tests judge what its clients saw. On the way back to an older data format, each member is
- * replaced by an empty one.
+ * A cluster under load goes from the previous release to this build and back, one member at a time. The
+ * checkers of the fault tests judge what its clients saw. An older cluster is upgraded as a whole.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -18,15 +17,14 @@ import {
   serverCommand,
   type World,
 } from '@quorate/testing';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { DATA_FORMAT } from '../../packages/server/src/data-folder/data-folder.ts';
 import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/membership.ts';
 import { eventually } from '../clients/support/program.ts';
 
 /** The commit that users upgrade from, and its data format. Move it forward with each release. */
 const PREVIOUS = { commit: 'fef1c54e32d8a42d67e1bb18369ff99968e56aa0', format: 3 };
-const OLDER = { commit: '8d35b32b32eb194303dac073010b45a802a92f4f', format: 2 };
-const OLDEST = { commit: 'f72f5c63d6c1f3ddb3208956e72ac8da0fe820d3', format: 1 };
+const OLDER_COMMIT = '8d35b32b32eb194303dac073010b45a802a92f4f';
 const ROOT = new URL('../..', import.meta.url).pathname;
 const REFUSAL = /.*has (data )?format \d+, (but this release|this version) reads.*/;
 const NO_WAY_BACK = /.*cannot keep the way back open.*/;
@@ -36,14 +34,12 @@ const CLUSTER = {
   kind: 'quorate',
   size: 3,
   electionMs: 3_000,
-  // Keeps the way back open. Earlier builds ignore a variable that they do not know, unlike a flag.
-  env: { ETCD_HOLD_FEATURE_LEVEL: 'true', ETCD_TRANSPORT_THREADS: process.env.QUORATE_TEST_THREADS ?? '0' },
+  // Keeps the way back open.
+  env: { ETCD_HOLD_FEATURE_LEVEL: 'true' },
 } as const;
-// The helpers would pass this on as a flag, which the oldest build lacks.
-vi.stubEnv('QUORATE_TEST_THREADS', undefined);
 
-const hasHistory = spawnSync('git', ['cat-file', '-e', OLDEST.commit], { cwd: ROOT }).status === 0;
-if (!hasHistory) console.warn(`SKIPPED: rolling upgrade (this clone lacks commit ${OLDEST.commit})`);
+const hasHistory = spawnSync('git', ['cat-file', '-e', OLDER_COMMIT], { cwd: ROOT }).status === 0;
+if (!hasHistory) console.warn(`SKIPPED: rolling upgrade (this clone lacks commit ${OLDER_COMMIT})`);
 
 const builds = mkdtempSync(join(tmpdir(), 'quorate-previous-'));
 afterAll(() => rmSync(builds, { recursive: true, force: true }));
@@ -120,45 +116,43 @@ function expectAgreement(cluster: Cluster): void {
     );
 }
 
-test.skipIf(!hasHistory).each([
-  ['the previous release', PREVIOUS],
-  ['format 2', OLDER],
-  ['the oldest format', OLDEST],
-])('a rolling upgrade from %s and the way back lose nothing', async (_, { commit, format }) => {
-  const previous = build(commit);
-  // A leader of the oldest build does not know the calls with which our followers renew leases.
-  const leased = commit === OLDEST.commit ? [] : (['lock', 'lease'] as const);
-  const load = ['register', 'bank', 'set', ...leased] as const;
-  const options = { ...CLUSTER, command: previous, seed: 'upgrade', load };
-  const { violations } = await inWorld(options, async (world) => {
-    const { cluster } = world;
-    await waitForWrites(world, await cluster.waitForLeader());
-    for (const command of [serverCommand('quorate'), previous]) {
-      for (const [index, member] of cluster.members.entries()) {
-        await world.disturbed(async () => {
-          // A killed member leaves entries in its log for the other build to replay.
-          await member.end(index === 1 ? 'SIGKILL' : 'SIGTERM');
-          member.command = command;
-          if (command !== previous && format < DATA_FORMAT) {
-            await expectRefusedFolder(cluster, member, NO_WAY_BACK);
-            await convert(cluster, member, command);
-          }
-          if (command === previous && format < DATA_FORMAT) {
-            await expectRefusedFolder(cluster, member, REFUSAL);
-            await rejoin(cluster, member, world);
-          } else cluster.restart(member);
-          await cluster.waitUntilServing([member]);
-          // Each build gets to lead followers of the other one.
-          await makeLeader(cluster, member);
-        });
-        expect(readFileSync(`/proc/${member.pid}/cmdline`, 'utf8')).toContain(command.leading.at(-1));
-        await waitForWrites(world, member);
+test.skipIf(!hasHistory)(
+  'a rolling upgrade from the previous release and the way back lose nothing',
+  async () => {
+    const { commit, format } = PREVIOUS;
+    const previous = build(commit);
+    const load = ['register', 'bank', 'set', 'lock', 'lease'] as const;
+    const options = { ...CLUSTER, command: previous, seed: 'upgrade', load };
+    const { violations } = await inWorld(options, async (world) => {
+      const { cluster } = world;
+      await waitForWrites(world, await cluster.waitForLeader());
+      for (const command of [serverCommand('quorate'), previous]) {
+        for (const [index, member] of cluster.members.entries()) {
+          await world.disturbed(async () => {
+            // A killed member leaves entries in its log for the other build to replay.
+            await member.end(index === 1 ? 'SIGKILL' : 'SIGTERM');
+            member.command = command;
+            if (command !== previous && format < DATA_FORMAT) {
+              await expectRefusedFolder(cluster, member, NO_WAY_BACK);
+              await convert(cluster, member, command);
+            }
+            if (command === previous && format < DATA_FORMAT) {
+              await expectRefusedFolder(cluster, member, REFUSAL);
+              await rejoin(cluster, member, world);
+            } else cluster.restart(member);
+            await cluster.waitUntilServing([member]);
+            // Each build gets to lead followers of the other one.
+            await makeLeader(cluster, member);
+          });
+          expect(readFileSync(`/proc/${member.pid}/cmdline`, 'utf8')).toContain(command.leading.at(-1));
+          await waitForWrites(world, member);
+        }
       }
-    }
-    expectAgreement(cluster);
-  });
-  expect(violations).toEqual([]);
-});
+      expectAgreement(cluster);
+    });
+    expect(violations).toEqual([]);
+  },
+);
 
 test.skipIf(!hasHistory)("this build and the previous release take each other's snapshots", async () => {
   const previous = build(PREVIOUS.commit);
@@ -199,3 +193,28 @@ test.skipIf(!hasHistory)("this build and the previous release take each other's 
   }
   expectAgreement(cluster);
 });
+
+test.skipIf(!hasHistory)(
+  'an older cluster refuses to mix with this build, and is upgraded as a whole',
+  async () => {
+    const cluster = await Cluster.start({ kind: 'quorate', size: 3, command: build(OLDER_COMMIT) });
+    onTestFinished(() => cluster.stop());
+    const [first, ...others] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
+    await using client = connect(first.endpoint);
+    await eventually(() => client.kv.put('kept', 'value'));
+    const upgrade = async (members: readonly ClusterMember[]) => {
+      await Promise.all(members.map((member) => member.end('SIGTERM')));
+      for (const member of members) {
+        member.command = serverCommand('quorate');
+        cluster.restart(member);
+      }
+    };
+    await upgrade([first]);
+    await eventually(() => expect(first.output()).toContain('upgrade every member to the release of level'));
+    await cluster.waitUntilServing(others);
+    await upgrade(others);
+    await cluster.waitUntilServing(cluster.members);
+    expect(await client.kv.get('kept')).not.toBeNull();
+    expectAgreement(cluster);
+  },
+);

@@ -9,6 +9,7 @@
 import { channel } from 'node:diagnostics_channel';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  afterFirstElection,
   ConfigError,
   createLogger,
   guardProcess,
@@ -134,11 +135,11 @@ async function serve(config: ServerConfig, isJoin: boolean): Promise<void> {
     exitAtOnce(config.forceNewCluster ? EXIT_FAILURE : statusOf(error));
   }
   const hadKeys = server.member.store.revision > 1;
-  setTimeout(() => {
+  afterFirstElection(server.member, SETTLE_MS, () => {
     // The cache is saved first: it is only valid for the flags of the start, and the governor changes one.
     channel(STARTED_CHANNEL).publish(coverageOf(server, hadKeys));
     governProcess(config.memory.garbageBytes, threads, server);
-  }, SETTLE_MS).unref();
+  });
   server.whenJoined(() => {
     isWaitingToJoin = false;
     announceReady(log);

@@ -39,3 +39,4 @@ export {
 } from './transport/network.ts';
 export type { NetworkOwner } from './transport/owner.ts';
 export type { Process, ProcessJudge } from './transport/process.ts';
+export { afterFirstElection } from './wiring/warm-up.ts';

@@ -100,10 +100,9 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
         }
       }
       const count = () => [...came.values()].reduce((sum, numbers) => sum + numbers.length, 0);
-      await world.until(() => count() === 600);
+      await world.until(() => count() === 400);
       const expected = Array.from({ length: 100 }, (_, number) => number);
-      for (const kind of ['1 v', '1 h', '1 a', '3 v', '3 h', '3 a'])
-        expect(came.get(kind), kind).toEqual(expected);
+      for (const kind of ['1 c', '1 a', '3 c', '3 a']) expect(came.get(kind), kind).toEqual(expected);
     });
 
     test('that are sent in parts arrive whole', async () => {

@@ -31,7 +31,9 @@ export interface LinkListener {
   onNoListener(): void;
 }
 
-/** The log channel may be silent for this many times as long, since a new one loses the proposals in flight. */
+/**
+ * The log channel may be silent for this many times as long, since a new one loses the proposals in flight.
+ */
 const LOG_TIMEOUT_FACTOR = 2;
 
 /** The errors of an attempt that has not reached the peer, so that another route may do better. */

@@ -1,6 +1,7 @@
 /** Elections that do not wait for the timeout of one second, in virtual time. */
 import { describe, expect, test, vi } from 'vitest';
 import type { MemberConfig } from '../../src/config/member-config.ts';
+import { afterFirstElection } from '../../src/wiring/warm-up.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
@@ -55,6 +56,25 @@ describe('case-06 members that start together', () => {
   test('wait it out with --initial-election-tick-advance=false', async () => {
     expect(Math.min(...(await timesMs({ advanceFirstElection: false })))).toBeGreaterThan(800);
   });
+});
+
+test('the chores of a start wait for the first election, but not for one that does not come', async () => {
+  const cluster = new SimCluster(1, THREE);
+  const done: string[] = [];
+  const start = async (name: string) =>
+    afterFirstElection(await cluster.start(name), 100, () => done.push(name));
+  await start('a');
+  await cluster.pass(900);
+  await start('b');
+  await cluster.pass(400);
+  expect(done).toEqual(['a']);
+  await start('c');
+  await cluster.leader();
+  expect(done).toEqual(['a']);
+  await cluster.pass(200);
+  expect(done.toSorted()).toEqual(THREE);
+  await cluster.pass(2_000);
+  expect(done).toHaveLength(3);
 });
 
 test('a new cluster has its version as soon as its last member is connected', async () => {

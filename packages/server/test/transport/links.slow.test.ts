@@ -152,7 +152,7 @@ describe('a connection that fails', () => {
     const { one, proxy, came } = await pair({ silenceMs: 5_000 });
     proxy.faults.bytesPerSec = 400_000;
     const log = Buffer.alloc(500_000);
-    const vote = Buffer.from('control');
+    const vote = Buffer.from('vote');
     one.send(2n, log, 'append');
     one.send(2n, vote, 'control');
     await until(() => came.length === 2);

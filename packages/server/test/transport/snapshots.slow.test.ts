@@ -293,9 +293,9 @@ describe('a snapshot', () => {
     proxy.faults.bytesPerSec = 1_000_000;
     one.sendSnapshot(2n, Buffer.from('s'), content(16));
     await until(() => {
-      one.send(2n, Buffer.from('control'), 'control');
+      one.send(2n, Buffer.from('vote'), 'control');
       one.send(2n, Buffer.from('append'), 'append');
-      return came.includes('control') && came.includes('append');
+      return came.includes('vote') && came.includes('append');
     });
     expect(reports).toEqual([]);
     await until(() => reports.length === 1);
