@@ -106,7 +106,7 @@ export class AllLeasesCheck {
   }
 
   #allIn(ranges: KeyRanges, ids: readonly bigint[]): boolean {
-    return ids.every((id) => scanLease(this.#member.store, ranges, id) !== null);
+    return ids.every((id) => scanLease(this.#member.store, ranges, id));
   }
 
   #remember(ranges: KeyRanges, isCovered: boolean): void {

@@ -9,7 +9,6 @@ import { type Access, type Caller, NO_PASSWORD_ID, type Requirement, read } from
 import type { AllLeasesCheck } from './all-leases-check.ts';
 import type { AuthStore, Grants } from './auth-store.ts';
 import type { KeyRanges } from './key-ranges.ts';
-import type { LeaseCoverage } from './lease-coverage.ts';
 import { scanLease } from './lease-scan.ts';
 import { isRegistryAccess, REGISTRY_CALLER } from './registry-caller.ts';
 
@@ -19,9 +18,7 @@ export type Denial =
 export interface AuthorizationState {
   readonly auth: AuthStore;
   readonly store: Pick<Store, 'leaseKeys'>;
-  /** The applier has none: what all members must agree on does not rest on a cache. */
-  readonly coverage?: LeaseCoverage;
-  /** Nor this, since no write needs it. */
+  /** The applier has none, since no write needs it. */
   readonly allLeases?: AllLeasesCheck;
 }
 
@@ -70,7 +67,6 @@ export function readsEverything({ isRoot, readable }: Grants): boolean {
   return isRoot || readable.covers(ALL_KEYS);
 }
 
-function coversLease({ store, coverage }: AuthorizationState, ranges: KeyRanges, id: bigint): boolean {
-  if (ranges.covers(ALL_KEYS)) return true;
-  return coverage?.covers(ranges, id) ?? scanLease(store, ranges, id) !== null;
+function coversLease({ store }: AuthorizationState, ranges: KeyRanges, id: bigint): boolean {
+  return ranges.covers(ALL_KEYS) || scanLease(store, ranges, id);
 }

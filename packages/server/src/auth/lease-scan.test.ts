@@ -26,7 +26,7 @@ test('one foreign key is found wherever it lies among the permitted ones', async
       const permitted = wanted.filter((key) => ranges.covers(read(key)));
       const admitted = ALL.filter((extra) => {
         const keys = ALL.filter((key) => key === extra || permitted.includes(key));
-        return scanLease(storeOf(keys), ranges, 1n) !== null;
+        return scanLease(storeOf(keys), ranges, 1n);
       });
       expect(admitted.join()).toBe(ALL.filter((key) => ranges.covers(read(key))).join());
     }),
@@ -35,6 +35,6 @@ test('one foreign key is found wherever it lies among the permitted ones', async
 
 test('keys that have a permission each take few reads', () => {
   const store = storeOf(ALL);
-  expect(scanLease(store, new KeyRanges(ALL.map((key) => read(key))), 1n)).toBe(ALL.length);
+  expect(scanLease(store, new KeyRanges(ALL.map((key) => read(key))), 1n)).toBe(true);
   expect(store.reads).toBe(5);
 });

@@ -4,21 +4,19 @@ import { EMPTY_BYTES } from '@quorate/proto';
 import type { KeyRanges } from './key-ranges.ts';
 
 /** A smaller lease takes one read. Each further read doubles, in case there is little to skip. */
-export const FIRST_BATCH_KEYS = 4;
+const FIRST_BATCH_KEYS = 4;
 
-/** @returns how many keys it has read, or null if the lease has a key outside `ranges` */
-export function scanLease(store: Pick<Store, 'leaseKeys'>, ranges: KeyRanges, id: bigint): number | null {
-  let count = 0;
+/** @returns whether all keys of the lease are in `ranges` */
+export function scanLease(store: Pick<Store, 'leaseKeys'>, ranges: KeyRanges, id: bigint): boolean {
   let low: Uint8Array | null = EMPTY_BYTES;
   for (let limit = FIRST_BATCH_KEYS; low !== null; limit *= 2) {
     const keys = store.leaseKeys(id, low, limit);
     for (const key of keys) {
       const interval = ranges.intervalOf(key);
-      if (interval === null) return null;
+      if (interval === null) return false;
       low = interval.end;
     }
-    count += keys.length;
     if (keys.length < limit) break;
   }
-  return count;
+  return true;
 }

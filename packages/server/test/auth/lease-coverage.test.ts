@@ -1,7 +1,5 @@
-/** Renewals do not read a lease's keys again, and yet notice everything that takes the permission away. */
-import { beforeEach, expect, it, vi } from 'vitest';
-import { KeyRanges } from '../../src/auth/key-ranges.ts';
-import { LeaseCoverage } from '../../src/auth/lease-coverage.ts';
+/** A renewal needs the permission to write every key of its lease. */
+import { beforeEach, expect, it } from 'vitest';
 import { KV, keys, Lease, READ, READWRITE, SecuredCluster } from './secured-cluster.ts';
 
 let cluster: SecuredCluster;
@@ -22,12 +20,10 @@ beforeEach(async () => {
   expect(await mayRenew('ann')).toBe(true);
 });
 
-it('later renewals read no keys, even after other writes and a new permitted key', async () => {
-  const scans = vi.spyOn(cluster.entry.store, 'leaseKeys');
+it('other writes and a new permitted key do not stop renewals', async () => {
   await cluster.root(KV.Put, keys('x'));
   await attach('a9');
   expect(await mayRenew('ann')).toBe(true);
-  expect(scans).not.toHaveBeenCalled();
 });
 
 it('a foreign key stops renewals for as long as it is attached', async () => {
@@ -46,14 +42,4 @@ it("neither another user's result nor the right to read allows a renewal", async
   await cluster.addUser('bob', { 'a..b': READ });
   await cluster.as('bob', Lease.LeaseTimeToLive, { ID: 1, keys: true });
   expect(await mayRenew('bob')).toBe(false);
-});
-
-it('a revision that the cache has missed voids it', async () => {
-  const coverage = new LeaseCoverage(cluster.entry.store);
-  const ranges = new KeyRanges([keys('a..b')]);
-  expect(coverage.covers(ranges, 1n)).toBe(true);
-  await attach('x');
-  cluster.entry.onApplied((batch) => coverage.advance(batch));
-  await attach('a9');
-  expect(coverage.covers(ranges, 1n)).toBe(false);
 });

@@ -9,13 +9,11 @@ import {
   type StoredFile,
   TEMPORARY_SUFFIX,
 } from '../storage.ts';
-import { DirectWriter } from './direct-write.ts';
 
 const NAMES_PER_READ = 1024;
 
 export class DirectoryStorage implements BackupStorage {
   readonly #root: string;
-  readonly #writer = new DirectWriter();
 
   constructor(root: string) {
     this.#root = resolve(root);
@@ -25,7 +23,7 @@ export class DirectoryStorage implements BackupStorage {
     const target = join(this.#root, path);
     const created = await mkdir(dirname(target), { recursive: true, mode: 0o700 });
     const temporary = target + TEMPORARY_SUFFIX;
-    await naming(temporary, this.#writer.write(temporary, bytes));
+    await naming(temporary, writeSynced(temporary, bytes));
     await rename(temporary, target);
     for (let entry = target; entry.startsWith(created ?? target); entry = dirname(entry)) {
       await naming(dirname(entry), syncDirectory(dirname(entry)));
@@ -76,14 +74,17 @@ async function readNames(path: string, range: NameRange | undefined): Promise<st
   return names;
 }
 
+/** `writeFile` would take a turn of the busy event loop for every 512 KiB. */
+async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
+  await using file = await open(path, 'w', 0o600);
+  for (let at = 0; at < bytes.length;) at += (await file.write(bytes, at)).bytesWritten;
+  await file.datasync();
+}
+
 async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return;
-  const directory = await open(path, 'r');
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await using directory = await open(path, 'r');
+  await directory.sync();
 }
 
 /** Node's errors about an open file do not say which it is. */

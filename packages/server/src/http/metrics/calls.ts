@@ -1,7 +1,7 @@
 /**
  * Per-method call counters as in go-grpc-prometheus, for gRPC and the gateway alike.
  *
- * Rows are preallocated and the last lookup is cached, so a call costs only a few increments.
+ * Rows are preallocated, so a call costs only a few lookups and increments.
  */
 import type { CallContext, CallObserver, HandlerTable, Metadata, Status } from '@quorate/grpc-server';
 import { metadataKeys, methods, services } from '@quorate/proto';
@@ -44,20 +44,16 @@ interface Row {
 }
 
 interface VersionRow {
-  readonly version: string;
   unary: number;
   stream: number;
 }
+
+const noCalls = (): VersionRow => ({ unary: 0, stream: 0 });
 
 export class CallMetrics implements CallObserver, MetricsSource {
   readonly #rows: ReadonlyMap<string, Row>;
   readonly #versions = new Map<string, VersionRow>();
   readonly #next: Pick<CallObserver, 'callEnded'>;
-  #lastPath = '';
-  #lastRow: Row | undefined;
-  #lastMetadata: Metadata | null = null;
-  #lastText: string | Uint8Array | undefined;
-  #lastVersion: VersionRow | null = null;
 
   /**
    * @param isExtensive whether to record durations too (`--metrics=extensive`)
@@ -85,24 +81,24 @@ export class CallMetrics implements CallObserver, MetricsSource {
   }
 
   callStarted(path: string, kind: 'unary' | 'stream', call: CallContext): void {
-    const row = this.#row(path);
+    const row = this.#rows.get(path);
     if (row !== undefined) row.started++;
     this.#version(call.metadata)[kind]++;
   }
 
   messageReceived(path: string): void {
-    const row = this.#row(path);
+    const row = this.#rows.get(path);
     if (row !== undefined) row.received++;
   }
 
   messageSent(path: string): void {
-    const row = this.#row(path);
+    const row = this.#rows.get(path);
     if (row !== undefined) row.sent++;
   }
 
   callEnded(path: string, status: Status, elapsedMs: number, call: CallContext): void {
     this.#next.callEnded?.(path, status, elapsedMs, call);
-    const row = this.#row(path);
+    const row = this.#rows.get(path);
     if (row === undefined) return;
     row.handled[status]! += 1;
     row.seconds?.observe(elapsedMs / 1000);
@@ -122,35 +118,16 @@ export class CallMetrics implements CallObserver, MetricsSource {
         sink.value('grpc_server_handled_total', handled[code]!, row.codeLabels[code]);
       if (seconds !== null) sink.histogram('grpc_server_handling_seconds', seconds, labels);
     }
-    for (const { version, unary, stream } of this.#versions.values()) {
+    for (const [version, { unary, stream }] of this.#versions) {
       const labels = { client_api_version: version };
       sink.value('etcd_server_client_requests_total', unary, { type: 'unary', ...labels });
       sink.value('etcd_server_client_requests_total', stream, { type: 'stream', ...labels });
     }
   }
 
-  #row(path: string): Row | undefined {
-    if (path === this.#lastPath) return this.#lastRow;
-    this.#lastPath = path;
-    this.#lastRow = this.#rows.get(path);
-    return this.#lastRow;
-  }
-
-  /** Calls with the same header block share one metadata object, and nearly all name the same version. */
   #version(metadata: Metadata): VersionRow {
-    if (metadata === this.#lastMetadata) return this.#lastVersion!;
-    this.#lastMetadata = metadata;
-    const text = metadata.get(metadataKeys.clientApiVersion);
-    if (this.#lastVersion !== null && text === this.#lastText) return this.#lastVersion;
-    const version = this.#label(text);
-    let row = this.#versions.get(version);
-    if (row === undefined) {
-      row = { version, unary: 0, stream: 0 };
-      this.#versions.set(version, row);
-    }
-    this.#lastText = text;
-    this.#lastVersion = row;
-    return row;
+    const version = this.#label(metadata.get(metadataKeys.clientApiVersion));
+    return this.#versions.getOrInsertComputed(version, noCalls);
   }
 
   /** Sanitises the version that a client reports before it becomes a label. */

@@ -5,6 +5,7 @@
  * first scrape. Each scrape copies those numbers into prom-client's counters, gauges and histograms.
  */
 
+import { constants, gzipSync } from 'node:zlib';
 import { type Steps, type TurnClock, WorkQueue } from '@quorate/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
 import { yieldToEventLoop } from '../../env.ts';
@@ -12,7 +13,6 @@ import type { HistogramSnapshot } from '../../telemetry/histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from '../../telemetry/metrics-source.ts';
 import { CountedHistogram } from '../../unsafe/counted-histogram.ts';
 import { METRICS } from './catalogue.ts';
-import { gzipInSteps } from './gzip.ts';
 
 const NO_LABELS: Labels = {};
 
@@ -89,7 +89,8 @@ export class MetricsRegistry implements MetricsSink {
       ),
     );
     const text = Buffer.from(`${texts.join('\n\n')}\n`);
-    return { text, gzip: needsGzip ? await this.#scheduler.complete(gzipInSteps(text)) : null };
+    // A disk that hangs can occupy all of Node's thread pool, and that is when metrics matter most.
+    return { text, gzip: needsGzip ? gzipSync(text, { level: constants.Z_BEST_SPEED }) : null };
   }
 
   /** The values of one source are of the same moment. */

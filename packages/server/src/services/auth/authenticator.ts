@@ -4,7 +4,6 @@ import type { CallContext } from '@quorate/grpc-server';
 import { metadataKeys, services } from '@quorate/proto';
 import { AllLeasesCheck } from '../../auth/all-leases-check.ts';
 import { type AuthorizationState, authorize, type Denial, readsEverything } from '../../auth/authorize.ts';
-import { LeaseCoverage } from '../../auth/lease-coverage.ts';
 import { REGISTRY_CALLER, REGISTRY_CREDENTIALS } from '../../auth/registry-caller.ts';
 import type { ServedMember } from '../../member/views.ts';
 import { type Access, type Caller, NO_PASSWORD_ID } from '../../operation/access.ts';
@@ -29,11 +28,8 @@ export class Authenticator {
     trustsCertificates: boolean,
   ) {
     this.member = member;
-    const coverage = new LeaseCoverage(member.store);
-    member.onApplied((batch) => coverage.advance(batch));
-    member.onStoreReplaced(() => coverage.clear());
     this.#allLeases = new AllLeasesCheck(member);
-    this.#state = { auth: member.auth, store: member.store, coverage, allLeases: this.#allLeases };
+    this.#state = { auth: member.auth, store: member.store, allLeases: this.#allLeases };
     this.#tokens = tokens;
     this.#trustsCertificates = trustsCertificates;
   }
