@@ -15,9 +15,11 @@
  * empty files beside the log, `founder-ID-RANDOM`, and so is the marker `forming`. Both are durable before
  * the log has an entry, so a log without the marker belongs to a cluster that has formed.
  */
+
 import type { ActingHost } from '../consensus/host.ts';
 import type { Markers } from '../data-folder/markers.ts';
 import type { Env } from '../env.ts';
+import { REPLACE_MEMBER } from '../failures/remedy.ts';
 import { formatId } from '../membership/ids.ts';
 import { hasStarted, type MemberInfo } from '../membership/members.ts';
 import { BootstrapError } from './bootstrap.ts';
@@ -187,7 +189,7 @@ export class Formation {
 export function lostDataError(id: bigint): BootstrapError {
   return new BootstrapError(
     `member ${formatId(id)} has already been bootstrapped, but its folder holds no data: check --data-dir ` +
-      "and the mount. If its data is gone, keep the other members' folders and use 'quoratectl member replace'; " +
+      `and the mount. If its data is gone, keep the other members' folders and ${REPLACE_MEMBER}; ` +
       'if that of a majority is gone, start the newest survivor with --force-new-cluster',
   );
 }

@@ -19,9 +19,11 @@ const NO_MEMORY =
 const MOVE_FAILED =
   'remove the cause that the error names, but no file in the data folder; ' +
   'then start the member, which goes on with the defragmented file';
-const REPLACE =
-  "keep the folder, check the disk, and replace this member with 'quoratectl member replace'; " +
-  'if it is the only one, restore a backup';
+/** Only an invitation gives a new member the certificates that a cluster from `quorate init` demands. */
+export const REPLACE_MEMBER =
+  "replace this member: in a cluster from 'quorate init' with 'quoratectl member remove' and 'quorate invite', " +
+  "otherwise with 'quoratectl member replace'";
+const REPLACE = `keep the folder, check the disk, and ${REPLACE_MEMBER}; if it is the only one, restore a backup`;
 
 const REMEDIES = new Map<unknown, string>([
   ['ENOSPC', FULL_DISK],

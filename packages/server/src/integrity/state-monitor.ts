@@ -18,6 +18,7 @@
 import { AlarmKind } from '../apply/alarms.ts';
 import type { StateHash, StateHashAt } from '../apply/state-hash.ts';
 import type { ActingHost } from '../consensus/host.ts';
+import { REPLACE_MEMBER } from '../failures/remedy.ts';
 import type { ConfHistory } from '../membership/conf-history.ts';
 import type { CallDone } from '../transport/network.ts';
 import { UNKNOWN_MEMBER } from './outliers.ts';
@@ -37,7 +38,7 @@ export class StateDivergedError extends Error {
     super(
       `the state of this member differs from that of the cluster at entry ${index}: ` +
         'keep its folder, which may be the only copy. Once you have seen that the other members hold your data, ' +
-        "use 'quoratectl member replace'",
+        REPLACE_MEMBER,
     );
   }
 }
