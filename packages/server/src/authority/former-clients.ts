@@ -4,7 +4,7 @@ import type { ServedMember } from '../member/views.ts';
 import type { MemberInfo } from '../membership/members.ts';
 import type { ConnectedClient } from '../tls/client-rules.ts';
 import { PeerError } from '../transport/errors.ts';
-import { knownCertificates } from './standing.ts';
+import { knownCertificates } from './access-rules.ts';
 
 /** The request is the id of the new authority, and the response is a JSON list of descriptions. */
 const CALL = 'former-clients';

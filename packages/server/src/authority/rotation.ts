@@ -3,7 +3,7 @@ import type { MemberFolder, Rotation } from '../certificates/register.ts';
 import type { ServedMember } from '../member/views.ts';
 import { formatId } from '../membership/ids.ts';
 import type { MemberInfo } from '../membership/members.ts';
-import { closedUsersOf, isExposed } from './standing.ts';
+import { isExposed, usersWhoNeedListing } from './access-rules.ts';
 import type { OwnAuthority } from './start.ts';
 
 export interface AuthorityStatus {
@@ -46,10 +46,10 @@ function waitingUsersOf(member: ServedMember, own: OwnAuthority, authority: stri
   const valid = [...member.certificates.certificates.values()].filter(
     ({ isRevoked, expiresMs }) => !isRevoked && expiresMs > nowMs,
   );
-  const closed = closedUsersOf(member, own.trust());
+  const needListing = usersWhoNeedListing(member, own.trust());
   // A user without a password may have a certificate that was issued before the cluster listed them.
   const unlisted = [...member.auth.users.values()]
-    .filter(({ name, noPassword }) => noPassword && closed !== 'all' && !closed.has(name))
+    .filter(({ name, noPassword }) => noPassword && needListing !== 'all' && !needListing.has(name))
     .map(({ name }) => name);
   const moved = new Set(valid.filter((each) => each.authority === authority).map(({ user }) => user));
   return [...new Set([...valid.map(({ user }) => user), ...unlisted]).difference(moved)].sort();

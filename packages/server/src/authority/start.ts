@@ -5,11 +5,11 @@ import type { MetricsSource } from '../telemetry/metrics-source.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import { isListedOnly } from '../tls/pki.ts';
 import type { ServerTls } from '../tls/server-tls.ts';
+import { clientRulesOf, type Trust } from './access-rules.ts';
 import type { CertifiedMember } from './certified-member.ts';
 import { endingUsers } from './expiry.ts';
 import { type ClientHolder, formerClientFinder } from './former-clients.ts';
 import type { AuthorityKeeper } from './keeper.ts';
-import { clientRulesOf, type Trust } from './standing.ts';
 
 /** The authority of a member with `--setup-dir`. */
 export interface OwnAuthority extends MetricsSource {

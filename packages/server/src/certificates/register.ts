@@ -13,7 +13,7 @@ export const CERTIFICATES_TABLE = 'quorate_certificates';
 export const AUTHORITY_TABLE = 'quorate_authority';
 
 const KEY = 'key/';
-const CLOSED_USER = 'user/';
+const NEEDS_LISTING = 'user/';
 const MEMBER = 'member/';
 const ROTATION = 'rotation';
 
@@ -64,7 +64,7 @@ export class CertificateRegister {
   readonly changed = new Listeners<void>();
   readonly #store: Pick<Store, 'scanMeta'>;
   readonly #certificates = new Map<string, ListedCertificate>();
-  readonly #closedUsers = new Set<string>();
+  readonly #usersWhoNeedListing = new Set<string>();
   readonly #folders = new Map<bigint, MemberFolder>();
   #rotation: Rotation | null = null;
 
@@ -79,8 +79,8 @@ export class CertificateRegister {
   }
 
   /** The users whose certificates count only if they are listed, whatever their authority. */
-  get closedUsers(): ReadonlySet<string> {
-    return this.#closedUsers;
+  get usersWhoNeedListing(): ReadonlySet<string> {
+    return this.#usersWhoNeedListing;
   }
 
   /** By the member's id. That of a removed member stays, so that its certificate can be refused. */
@@ -94,7 +94,7 @@ export class CertificateRegister {
 
   /** Reads the tables again, after a snapshot has replaced the store. */
   reload(): void {
-    for (const mirror of [this.#certificates, this.#closedUsers, this.#folders]) mirror.clear();
+    for (const mirror of [this.#certificates, this.#usersWhoNeedListing, this.#folders]) mirror.clear();
     this.#rotation = null;
     for (const table of [CERTIFICATES_TABLE, AUTHORITY_TABLE])
       this.#store.scanMeta(table, (key, row) => {
@@ -129,7 +129,7 @@ export class CertificateRegister {
     const all = [...this.#certificates.values(), ...this.#folders.values()];
     for (const certificate of inOrder(all.filter((each) => each.user === user)))
       this.applyRevoke(transaction, certificate);
-    this.#put(transaction, CERTIFICATES_TABLE, CLOSED_USER + user, true);
+    this.#put(transaction, CERTIFICATES_TABLE, NEEDS_LISTING + user, true);
   }
 
   /** A later user of that name must not inherit the certificates. */
@@ -137,7 +137,7 @@ export class CertificateRegister {
     // A cluster without an authority of its own could never list a certificate for the name again.
     if (this.#folders.size === 0) return;
     this.#forget(transaction, ({ user, isRevoked }) => user === name && !isRevoked);
-    this.#put(transaction, CERTIFICATES_TABLE, CLOSED_USER + name, true);
+    this.#put(transaction, CERTIFICATES_TABLE, NEEDS_LISTING + name, true);
   }
 
   applyFolder(transaction: WriteTransaction, memberId: bigint, folder: MemberFolder): void {
@@ -166,7 +166,7 @@ export class CertificateRegister {
 
   #load(key: string, row: string): void {
     if (key.startsWith(KEY)) this.#certificates.set(key.slice(KEY.length), JSON.parse(row));
-    else if (key.startsWith(CLOSED_USER)) this.#closedUsers.add(key.slice(CLOSED_USER.length));
+    else if (key.startsWith(NEEDS_LISTING)) this.#usersWhoNeedListing.add(key.slice(NEEDS_LISTING.length));
     else if (key.startsWith(MEMBER)) this.#folders.set(BigInt(key.slice(MEMBER.length)), JSON.parse(row));
     else if (key === ROTATION) this.#rotation = JSON.parse(row);
   }

@@ -8,8 +8,8 @@ import {
   type Certificate as WireCertificate,
 } from '@quorate/proto';
 import type { Operation } from '../apply/operations.ts';
+import { knownCertificates } from '../authority/access-rules.ts';
 import { beginningOf, endOf, NotReadyError, statusOf } from '../authority/rotation.ts';
-import { knownCertificates } from '../authority/standing.ts';
 import type { OwnAuthority } from '../authority/start.ts';
 import type { Certificate } from '../certificates/register.ts';
 import { completion } from '../errors.ts';

@@ -6,7 +6,7 @@ export interface ClientRules {
   readonly listed: ReadonlyMap<string, string>;
   readonly revoked: ReadonlySet<string>;
   /** The users whose certificates count only if they are listed. */
-  readonly closedUsers: ReadonlySet<string> | 'all';
+  readonly needListing: ReadonlySet<string> | 'all';
 }
 
 /** An open connection, by the certificate with which it was made. */
@@ -16,15 +16,15 @@ export interface ConnectedClient {
   readonly address: string;
 }
 
-export const NO_RULES: ClientRules = { listed: new Map(), revoked: new Set(), closedUsers: new Set() };
+export const NO_RULES: ClientRules = { listed: new Map(), revoked: new Set(), needListing: new Set() };
 
 /** Why the certificate with this id and common name does not count, or null. */
 export function whyRefused(
-  { listed, revoked, closedUsers }: ClientRules,
+  { listed, revoked, needListing }: ClientRules,
   id: string,
   user: string,
 ): string | null {
   if (revoked.has(id)) return `the certificate ${id} is revoked`;
-  if (listed.get(id) === user || (closedUsers !== 'all' && !closedUsers.has(user))) return null;
+  if (listed.get(id) === user || (needListing !== 'all' && !needListing.has(user))) return null;
   return `the certificate ${id} is not among those that \`quoratectl cert list\` shows`;
 }

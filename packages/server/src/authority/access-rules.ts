@@ -1,4 +1,9 @@
-/** What the register says about the cluster as a whole: who holds which keys, and who may connect. */
+/**
+ * Which certificates of a trusted authority may connect.
+ *
+ * A revoked certificate never may, and that of a removed member counts as revoked. A certificate that the
+ * cluster lists for its user may. Any other may too, unless its user needs a listing.
+ */
 import type { ListedCertificate, MemberFolder } from '../certificates/register.ts';
 import type { ServedMember } from '../member/views.ts';
 import { ROOT } from '../operation/access.ts';
@@ -46,18 +51,28 @@ export function clientRulesOf(member: Member, trust: Trust | null): ClientRules 
   // It must work before the cluster has listed it, which takes a quorum.
   if (trust?.rootId) listed.set(trust.rootId, ROOT);
   const revoked = new Set(known.filter(({ isRevoked }) => isRevoked).map(({ id }) => id));
-  return { listed, revoked, closedUsers: trust === null ? new Set() : closedUsersOf(member, trust) };
+  return { listed, revoked, needListing: trust === null ? new Set() : usersWhoNeedListing(member, trust) };
 }
 
-export function closedUsersOf(member: Member, { listedOnly, isExternal }: Trust): ClientRules['closedUsers'] {
-  const closed = new Set(member.certificates.closedUsers);
-  if (isExternal) return closed.difference(new Set([ROOT]));
+/**
+ * The users whose certificates are refused unless the cluster lists them. The register names those who have
+ * been deleted, or whose certificates were all revoked at once.
+ */
+export function usersWhoNeedListing(
+  member: Member,
+  { listedOnly, isExternal }: Trust,
+): ClientRules['needListing'] {
+  const users = new Set(member.certificates.usersWhoNeedListing);
+  // Pods and jobs make their own certificates for root, which nobody lists.
+  if (isExternal) return users.difference(new Set([ROOT]));
+  // No rightful certificate is missing from the list, so everybody needs a listing.
   if (listedOnly === 'all') return 'all';
-  // Somebody else may hold the key of an authority whose certificates need no listing. As root, they could
-  // list one of their own, or add a member, and so outlast the rotation.
-  if (listedOnly === 'some' || removedFolders(member, idsOf(member)).length > 0)
-    for (const { name, roles } of member.auth.users.values()) if (roles.includes(ROOT)) closed.add(name);
-  return closed;
+  // During a rotation or after a removal, somebody else may hold the key of an authority whose certificates
+  // need no listing. As root, they could list one of their own, or add a member, and so outlast the rotation.
+  const mayKeyBeLeaked = listedOnly === 'some' || removedFolders(member, idsOf(member)).length > 0;
+  if (mayKeyBeLeaked)
+    for (const { name, roles } of member.auth.users.values()) if (roles.includes(ROOT)) users.add(name);
+  return users;
 }
 
 /** Whether a member that has been removed holds the keys of this authority. */
