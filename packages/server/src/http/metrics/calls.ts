@@ -133,8 +133,9 @@ export class CallMetrics implements CallObserver, MetricsSource {
   /** Sanitises the version that a client reports before it becomes a label. */
   #label(text: string | Uint8Array | undefined): string {
     if (text === undefined) return 'unknown';
+    if (typeof text === 'string' && this.#versions.has(text)) return text;
     if (typeof text !== 'string' || !/^\d{1,4}(\.\d{1,4}){0,3}([-+][0-9A-Za-z.-]{1,16})?$/.test(text))
       return 'invalid';
-    return this.#versions.has(text) || this.#versions.size < MAX_VERSIONS ? text : 'other';
+    return this.#versions.size < MAX_VERSIONS ? text : 'other';
   }
 }
