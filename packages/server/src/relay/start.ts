@@ -148,8 +148,12 @@ function metadataOf(call: CallContext): Metadata {
   return metadata;
 }
 
-/** The library has other codes for a connection that broke, which a client would not recover from. */
-function statusOf({ code, details }: StatusObject): Status {
-  const isBroken = /^(Call cancelled|Received RST_STREAM)/.test(details);
-  return isBroken ? Status.UNAVAILABLE : (code as Status);
+/**
+ * The library reports a stream that broke as CANCELLED or INTERNAL, which a client would not recover from. When
+ * etcd itself refuses a call, it sends a content type along with the status.
+ */
+export function statusOf({ code, metadata }: StatusObject): Status {
+  const status = code as Status;
+  const mayBeBroken = status === Status.CANCELLED || status === Status.INTERNAL;
+  return mayBeBroken && metadata.get('content-type').length === 0 ? Status.UNAVAILABLE : status;
 }
