@@ -149,8 +149,8 @@ function metadataOf(call: CallContext): Metadata {
 }
 
 /**
- * The library reports a stream that broke as CANCELLED or INTERNAL, which a client would not recover from. When
- * etcd itself refuses a call, it sends a content type along with the status.
+ * The library reports a stream that broke as CANCELLED or INTERNAL, which a client would not recover from.
+ * When etcd itself refuses a call, it sends a content type along with the status.
  */
 export function statusOf({ code, metadata }: StatusObject): Status {
   const status = code as Status;
