@@ -59,6 +59,10 @@ const OUTPUT: Record<string, RegExp> = {
     /permission denied\n.*\/app\/greeting\nhello\n.*permission denied\n.*refused_total\{reason="revoked",scope="client"\}/s,
 };
 
+/** These stage a disaster on several members. The gate leaves them to the run before a release. */
+const RUNBOOKS = ['full-store.md', 'leaked-certificate.md', 'lost-site.md', 'stolen-disk.md'];
+const IS_SHORT = Number(process.env.QUORATE_TEST_SCALE ?? 1) < 1;
+
 const etcd: Record<string, string> = {};
 for (const name of ['etcd', 'etcdctl', 'etcdutl'] as const) {
   const path = findEtcd(name);
@@ -69,13 +73,14 @@ for (const name of ['etcd', 'etcdctl', 'etcdutl'] as const) {
 describe.skipIf(!canIsolate)('the commands work', { concurrent: true }, () => {
   test.for(PAGES.filter((page) => commandsOf(page) !== ''))('%s', async (page, { skip }) => {
     const [name, commands] = [basename(page), commandsOf(page)];
+    skip(IS_SHORT && RUNBOOKS.includes(name), 'QUORATE_TEST_SCALE is below 1');
     skip(etcd.etcd === undefined && /^etcd/m.test(commands), 'there is no etcd here');
     skip(findProgram('dig') === null && /^dig /m.test(commands), 'there is no dig here');
     const output = await runIsolated(`${SETUP[name] ?? ''}\n${commands}`, etcd);
     if (name in OUTPUT) expect(output).toMatch(OUTPUT[name]!);
   });
 
-  test.skipIf(etcd.etcdctl === undefined)('the security guide, with etcdctl', async () => {
+  test.skipIf(IS_SHORT || etcd.etcdctl === undefined)('the security guide, with etcdctl', async () => {
     const output = await runIsolated(commandsOf('docs/operations/security.md'), {
       quoratectl: etcd.etcdctl!,
     });

@@ -39,6 +39,8 @@ const THEMES: Readonly<Record<string, readonly string[]>> = {
   changes: ['replace-member', 'move-leader', 'kill-leader', 'compact'],
   copies: ['copy-hot', 'copy-cold'],
 };
+/** The gate has one short round: kills, pauses and partitions, on members with connection threads. */
+const IS_SHORT = scale < 1;
 /** The number of runs whose faults the seed draws, for each size of cluster. */
 const DRAWN_RUNS = Math.floor(2 * scale);
 
@@ -55,7 +57,7 @@ async function green(options: Parameters<typeof runNemesis>[0]): Promise<void> {
 describe(`nemesis, seed ${seed}`, () => {
   afterAll(() => console.log(summary(reports)));
 
-  it.each(Object.entries(THEMES))('case-72 three members: %s', (theme, faults) =>
+  it.skipIf(IS_SHORT).each(Object.entries(THEMES))('case-72 three members: %s', (theme, faults) =>
     green({ kind: 'quorate', size: 3, faultCount: ROUNDS * faults.length, seed: `${seed}/${theme}`, faults }),
   );
   it('case-72 connection threads answer no stale get while their leader is cut off', () =>
@@ -67,14 +69,15 @@ describe(`nemesis, seed ${seed}`, () => {
       seed: `${seed}/threads`,
       faults: ['partition-leader', 'pause-leader-3x', 'kill-leader'],
     }));
-  it('case-72 five members', () =>
+  it.skipIf(IS_SHORT)('case-72 five members', () =>
     green({
       kind: 'quorate',
       size: 5,
       faultCount: ROUNDS * 3,
       seed: `${seed}/five`,
       faults: ['kill-leader', 'partition-minority-with-leader', 'majority-ring'],
-    }));
+    }),
+  );
   for (let run = 0; run < DRAWN_RUNS; run++) {
     const flags = [`--transport-threads=${run % 2 === 0 ? 2 : 0}`];
     it.each([3, 5])(`case-72 %i members, faults drawn by the seed, run ${run}`, (size) =>
@@ -82,7 +85,7 @@ describe(`nemesis, seed ${seed}`, () => {
     );
   }
 
-  it('saw enough in all', () => {
+  it.skipIf(IS_SHORT)('saw enough in all', () => {
     const sum = (of: (report: NemesisReport) => number) =>
       reports.reduce((total, report) => total + of(report), 0);
     expect(sum((report) => report.kills)).toBeGreaterThanOrEqual(4 * ROUNDS);
