@@ -174,7 +174,7 @@ const SERVER_LAYERS = {
     ...['snapshots', 'consensus', 'cluster', 'identity', 'integrity', 'member', 'node'],
   ],
   api: ['snapshot-file', 'authority', 'services', 'diagnostics', 'http', 'threads'],
-  features: ['v2', 'registry', 'backup', 'console', 'relay'],
+  features: ['v2', 'registry', 'backup', 'console', 'etcd-proxy'],
   wiring: ['wiring', 'server.ts', 'index.ts', 'internal.ts', 'testing.ts'],
 };
 

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { between, type Client, ClientError, compare, connect, op, prefix } from '@quorate/client';
-import { Ledger } from './ledger.ts';
+import { Checker } from './checker.ts';
 import { generationOf, numbers, objectId, objectValue, resources } from './objects.ts';
 import { freePort, ServerProcess } from './server.ts';
 
@@ -38,7 +38,7 @@ const dataDir = mkdtempSync(join(tmpdir(), 'kubernetes-registry-'));
 const server = new ServerProcess(await freePort(), dataDir);
 await server.start();
 const client = connect(server.endpoint);
-const ledger = new Ledger();
+const checker = new Checker();
 let compacted = 0;
 const first = await client.kv.range(prefix('/registry/'), { limit: 1 });
 const watching = startWatches(client, first.header.revision + 1);
@@ -142,7 +142,7 @@ async function update(when: string, count: number): Promise<void> {
   );
 }
 
-/** Workers own disjoint objects, so that the ledger knows each one's history. */
+/** Workers own disjoint objects, so that the checker knows each one's history. */
 function pick(worker: number): number | undefined {
   for (let attempt = 0; attempt < 50; attempt++) {
     const number = Math.floor((random() * OBJECTS) / WORKERS) * WORKERS + worker;
@@ -169,7 +169,7 @@ async function updateOne(worker: number): Promise<void> {
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     live.delete(number);
-    ledger.unknown({ key: id.key, generation });
+    checker.unknown({ key: id.key, generation });
     throw error;
   }
 }
@@ -187,17 +187,17 @@ async function deleteOne(worker: number): Promise<boolean> {
       .do(op.delete(key))
       .commit();
     if (!result.succeeded) throw new Error(`${key} was changed by somebody else`);
-    ledger.acknowledge({ key, generation: 0 }, result.header.revision);
+    checker.acknowledge({ key, generation: 0 }, result.header.revision);
     return true;
   } catch (error) {
-    if (error instanceof ClientError) ledger.unknown({ key, generation: 0 });
+    if (error instanceof ClientError) checker.unknown({ key, generation: 0 });
     throw error;
   }
 }
 
 function note(key: string, generation: number, revision: number): void {
   live.set(idOfKey(key).number, { generation, revision });
-  ledger.acknowledge({ key, generation }, revision);
+  checker.acknowledge({ key, generation }, revision);
 }
 
 /** Kills the server under load. Unanswered writes have an unknown outcome. */
@@ -247,7 +247,7 @@ function startWatches(from: Client, startRevision: number): Watching {
           const key = kv.name;
           const generation =
             type === 'delete' ? 0 : key.endsWith('-end') ? 1 : generationOf(idOfKey(key), kv.value);
-          if (!key.endsWith('-end')) ledger.event(resource, { key, generation }, Number(kv.modRevision));
+          if (!key.endsWith('-end')) checker.event(resource, { key, generation }, Number(kv.modRevision));
           reached.set(resource, Math.max(reached.get(resource) ?? 0, Number(kv.modRevision)));
         }
         reached.set(
@@ -287,9 +287,9 @@ async function verify(): Promise<void> {
     .do(...resources.map((resource) => op.put(`/registry/${resource}/zz-end`, '')))
     .commit();
   await watching.finish(end.header.revision);
-  ledger.settle();
+  checker.settle();
 
-  const expected = ledger.live();
+  const expected = checker.live();
   let compared = 0;
   for (const resource of resources) {
     for await (const kv of client.kv.scan(prefix(`/registry/${resource}/`))) {
@@ -308,8 +308,8 @@ async function verify(): Promise<void> {
   }
   if (expected.size > 0) throw new Error(`lost: ${[...expected.keys()].slice(0, 10).join(', ')}`);
   say(
-    `verified ${compared} objects byte by byte and ${ledger.events} watch events in ${seconds(begun)}: nothing lost, ` +
-      `repeated or out of order (${ledger.unknownThatHappened} unanswered writes had happened)`,
+    `verified ${compared} objects byte by byte and ${checker.events} watch events in ${seconds(begun)}: nothing lost, ` +
+      `repeated or out of order (${checker.unknownThatHappened} unanswered writes had happened)`,
   );
 }
 

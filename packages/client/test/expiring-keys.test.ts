@@ -112,7 +112,7 @@ test('a refusal for its cost, or in a fixed window, does not reach the log eithe
   expect(await logIndex(cluster)).toBe(before);
 });
 
-test('a ledger keeps its lease for as long as that outlasts its admissions', async () => {
+test('a window keeps its lease for as long as that outlasts its admissions', async () => {
   await using cluster = await start();
   const { client } = cluster;
   const leaseAfter = async (perMs: number) => {

@@ -1,6 +1,5 @@
 /** The procedures that give a key a TTL. Only a member runs them, since each grants a lease. */
 import type { Admission, AdmitRequest, ExpiringPut, KeyLeaseGrant, RateRequest } from '@quorate/proto';
-import { admit, type Bucket, formatLedger, isValidRate, parseLedger } from './ledger.ts';
 import {
   nothing,
   type Procedure,
@@ -8,6 +7,7 @@ import {
   type ProcedureRecord,
   textOf,
 } from './procedure.ts';
+import { admit, type Bucket, formatWindow, isValidRate, parseWindow } from './sliding-window.ts';
 
 export function putWithTtl({ value, ttlSec }: ExpiringPut): ProcedureDecision {
   return { unchanged: [], writes: [['', value, 0n]], grantTtlSec: Number(ttlSec), result: {} };
@@ -37,7 +37,7 @@ export function* limitRate(
   const [stored] = found!.records;
   const { admission, buckets, keptMs } = decideRate(stored, rate, timeMs);
   if (buckets === null) return nothing({ admission });
-  const text = formatLedger('members', buckets);
+  const text = formatWindow('members', buckets);
   if (stored?.lease && outlasts?.(stored.lease, timeMs + keptMs))
     return { unchanged: [], writes: [['', text, stored.lease]], result: { admission } };
   return {
@@ -60,7 +60,7 @@ export function decideRate(
   // A key without a lease was written by somebody else, and would never expire.
   const text = stored?.lease ? textOf(stored)! : '';
   const { admission, buckets } = admit(
-    parseLedger(text, 'members', rate, now),
+    parseWindow(text, 'members', rate, now),
     rate,
     Number(count),
     now,

@@ -1,7 +1,6 @@
 export * from './counter.ts';
 export * from './expiring.ts';
 export * from './former-queue.ts';
-export * from './ledger.ts';
 export * from './procedure.ts';
 export { readStatus, type StoredStatus } from './queue/find.ts';
 export { MAX_GROUP_CONCURRENCY, REMINDERS } from './queue/groups.ts';
@@ -13,3 +12,4 @@ export * from './queue/revive.ts';
 export { MAX_REASON_LENGTH, MAX_RESULT_BYTES } from './queue/settle.ts';
 export * from './queue/step.ts';
 export { MAX_TAKEN } from './queue/take.ts';
+export * from './sliding-window.ts';

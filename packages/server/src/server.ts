@@ -126,7 +126,7 @@ async function serve(
         isInMemory(world) ? folder === snapshotFiles.folder : wouldCopyFillDisk(member, folder, ...rest),
     });
     opened.push(() => ownServices.close());
-    const services = member.move.isFollowing ? await relayed(member, ownServices, config, tls) : ownServices;
+    const services = member.move.isFollowing ? await proxied(member, ownServices, config, tls) : ownServices;
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
     checkRunning(member);
     const disk = {
@@ -220,15 +220,15 @@ async function serve(
 }
 
 /** Only a restore makes a cluster follow an etcd, so a member that starts otherwise never needs this. */
-async function relayed(
+async function proxied(
   member: Member,
   services: Services,
   config: ServerConfig,
   { client }: ServerTls,
 ): Promise<Services> {
-  const { withRelay } = await import('./relay/start.ts');
+  const { withEtcdProxy } = await import('./etcd-proxy/start.ts');
   const tlsOptions = (): SecureContextOptions => client?.copyCredentials().contexts.dial ?? {};
-  return { ...services, handlers: withRelay(member, services.handlers, config, tlsOptions) };
+  return { ...services, handlers: withEtcdProxy(member, services.handlers, config, tlsOptions) };
 }
 
 /** A member can end during any wait of the start. */

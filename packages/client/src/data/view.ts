@@ -1,4 +1,4 @@
-/** Keys in memory that follow the store. `replica.ts` keeps them up to date. */
+/** Keys in memory that follow the store. `reflector.ts` keeps them up to date. */
 import type { Bytes } from '../base/bytes.ts';
 import { checkOptions } from '../base/check-options.ts';
 import {
@@ -14,7 +14,7 @@ import { copyRange, type KeyRange, type KeySelector } from '../base/range.ts';
 import type { KeyValue } from '../base/response.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { RpcClient } from '../rpc/rpc-client.ts';
-import { Replica } from './replica.ts';
+import { Reflector } from './reflector.ts';
 import {
   type Backlog,
   type Decode,
@@ -107,7 +107,7 @@ class LiveView<Value> implements View<Value> {
   error: ClientError | null = null;
   readonly #rpc: RpcClient;
   readonly #content: ViewContent<Value>;
-  readonly #replica: Replica<Value>;
+  readonly #reflector: Reflector<Value>;
   readonly #closing = new AbortController();
   /** What a read throws once the view has ended. */
   #refusal: ClientError | null = null;
@@ -119,7 +119,7 @@ class LiveView<Value> implements View<Value> {
   constructor(client: Keyspace, range: KeyRange, decode: Decode<Value>) {
     this.#rpc = client.rpc;
     this.#content = new ViewContent(decode);
-    this.#replica = new Replica(client, range, this.#content, this.#closing.signal);
+    this.#reflector = new Reflector(client, range, this.#content, this.#closing.signal);
   }
 
   get size(): number {
@@ -131,11 +131,11 @@ class LiveView<Value> implements View<Value> {
   }
 
   get revision(): number {
-    return this.#replica.revision;
+    return this.#reflector.revision;
   }
 
   get stale(): boolean {
-    return this.#refusal !== null || this.#replica.isStale;
+    return this.#refusal !== null || this.#reflector.isStale;
   }
 
   /** For printing, which neither an invalid value nor the end of the view must fail. */
@@ -229,8 +229,8 @@ class LiveView<Value> implements View<Value> {
 
   /** @param signal bounds only the first listing */
   async start(signal: AbortSignal | undefined): Promise<void> {
-    await this.#replica.list(signal === undefined ? {} : { signal });
-    this.#replica.run().catch((error: unknown) => {
+    await this.#reflector.list(signal === undefined ? {} : { signal });
+    this.#reflector.run().catch((error: unknown) => {
       if (this.#refusal === null) this.error = asClientError(error);
       this.close();
     });
@@ -243,7 +243,7 @@ class LiveView<Value> implements View<Value> {
 
   #runRound(): Promise<void> {
     this.#nextRound = null;
-    return this.#replica.catchUp();
+    return this.#reflector.catchUp();
   }
 }
 

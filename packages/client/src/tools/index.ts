@@ -13,5 +13,5 @@ export {
 } from './export-format.ts';
 export { Importer, type ImportStep, importBatches } from './import.ts';
 export { histogramBuckets, metricSeries } from './metrics.ts';
-export { type RelayedStream, relayStream } from './relay.ts';
+export { type ProxiedStream, proxyStream } from './proxy-stream.ts';
 export { startEnvironment } from './start-environment.ts';

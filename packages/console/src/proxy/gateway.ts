@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { ClientError } from '@quorate/client';
-import { relayStream } from '@quorate/client/tools';
+import { proxyStream } from '@quorate/client/tools';
 import {
   GrpcStatus,
   gatewayPaths,
@@ -75,7 +75,7 @@ export class Gateway {
     else
       this.#sockets.handleUpgrade(request, socket, head, (webSocket) => {
         webSocket.on('error', () => {});
-        this.#relay(webSocket, method, member, token, requireLeader).catch((error) => end(webSocket, error));
+        this.#proxy(webSocket, method, member, token, requireLeader).catch((error) => end(webSocket, error));
       });
   }
 
@@ -88,7 +88,7 @@ export class Gateway {
       throw new ClientError('STATUS', 'the console is read-only', { status: 'PERMISSION_DENIED' });
   }
 
-  async #relay(
+  async #proxy(
     socket: WebSocket,
     method: Method,
     member: bigint | null,
@@ -107,7 +107,7 @@ export class Gateway {
       },
       onEnd: (error: unknown) => end(socket, error),
     };
-    const stream = await relayStream(client, method, listener, { requireLeader });
+    const stream = await proxyStream(client, method, listener, { requireLeader });
     if (socket.readyState !== socket.OPEN) stream.cancel();
     socket.on('close', () => stream.cancel());
     socket.on('message', (data) => {

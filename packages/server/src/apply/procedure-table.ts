@@ -69,7 +69,7 @@ const RATE: Row<RateRequest> = {
       leases.isPastDeadline(id, Number.POSITIVE_INFINITY) && !leases.isPastDeadline(id, endMs);
     return limitRate(rate, timeMs, members.hasFeature('clock') ? outlasts : undefined);
   },
-  chargedBytes: (key, _, { writes: [ledger] }) => (ledger ? PUT_BYTES + key.length + ledger[1]!.length : 0),
+  chargedBytes: (key, _, { writes: [window] }) => (window ? PUT_BYTES + key.length + window[1]!.length : 0),
 };
 
 const QUEUE: Row<QueueStep, StepDecision> = {

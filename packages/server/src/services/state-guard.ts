@@ -9,8 +9,9 @@
  * serves no watches, which would begin in the past. The KV service refuses its serializable reads. One that
  * is also cut off refuses all that needs the cluster.
  *
- * A cluster that follows an etcd refuses all that a client could ask of etcd instead, as far as `../relay/`
- * has not passed it on. The member list is among that, because some clients replace their endpoints with it.
+ * A cluster that follows an etcd refuses all that a client could ask of etcd instead, as far as
+ * `../etcd-proxy/` has not passed it on. The member list is among that, because some clients replace their
+ * endpoints with it.
  */
 
 import type { ErrorCode } from '@quorate/proto';

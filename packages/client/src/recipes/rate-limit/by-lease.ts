@@ -1,11 +1,11 @@
 /**
  * A rate limit on a server that runs no procedures. Its only clock is the time that a lease has left, in
- * whole seconds. So the key's lease is the clock: it shows minus the time left, and the ledger moves to a new
+ * whole seconds. So the key's lease is the clock: it shows minus the time left, and the window moves to a new
  * lease before the old one is too short. A new leader restarts leases, which only makes admissions count
  * longer.
  */
 
-import { admit, type Bucket, formatLedger, parseLedger, type Rate } from '@quorate/procedures';
+import { admit, type Bucket, formatWindow, parseWindow, type Rate } from '@quorate/procedures';
 import type { Admission } from '@quorate/proto';
 import { hasCode } from '../../base/waiting.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -25,7 +25,7 @@ export async function admitByLease(
   const latestMs = -1000 * Math.max(0, time?.remainingSec ?? 0);
   const now = { earliestMs: latestMs - (time === null ? 0 : 1000), latestMs };
   const decision = admit(
-    parseLedger(time === null ? '' : stored!.text, 'lease', rate, now),
+    parseWindow(time === null ? '' : stored!.text, 'lease', rate, now),
     rate,
     count,
     now,
@@ -45,7 +45,7 @@ export async function admitByLease(
     const { succeeded } = await kv
       .txn()
       .if(compare.modRevision(key, '=', stored?.modRevision ?? 0))
-      .do(op.put(key, formatLedger('lease', buckets), { lease: leaseId }))
+      .do(op.put(key, formatWindow('lease', buckets), { lease: leaseId }))
       .commit();
     return succeeded ? decision.admission : null;
   } catch (error) {

@@ -1,4 +1,7 @@
-/** A limit on calls that all programs share. A ledger decides, and `shared-writes.ts` gathers the calls. */
+/**
+ * A limit on calls that all programs share. A sliding window decides, and `shared-writes.ts` gathers the
+ * calls.
+ */
 
 import { isValidRate, type Rate } from '@quorate/procedures';
 import { checkOptions, is, type Rules } from '../../base/check-options.ts';
@@ -36,7 +39,7 @@ export class RateLimiter {
       );
     this.#client = client;
     this.#name = checkName(name);
-    // Each sliding window has its own ledger, since a write for a short one would drop what a longer one
+    // Each length of window has its own key, since a write for a short one would drop what a longer one
     // still counts.
     this.#folder = `${RATE_LIMITS_PREFIX}${name}/${fixed ? 'fixed' : perMs}/`;
     this.#rate = { limit, perMs, fixed };

@@ -1,5 +1,5 @@
 /**
- * Sends a client's calls for one ledger in rounds. A round has all calls that have come since the one before,
+ * Sends a client's calls for one window in rounds. A round has all calls that have come since the one before,
  * and those that ask for the same share a write. Its refunds go first, so that no call is refused for an
  * admission that this client has already given back.
  */
@@ -49,7 +49,7 @@ interface Line {
   hasBegun: boolean;
 }
 
-/** For each client, the ledgers that have calls. */
+/** For each client, the windows that have calls. */
 const linesOfClient = new WeakMap<object, Map<string, Line>>();
 
 export function change(client: Keyspace, path: string, asked: Change): Promise<RateDecision> {

@@ -26,10 +26,10 @@ import type { ServedMember } from '../member/views.ts';
 import { isLoginForMove } from '../services/auth/request-tests.ts';
 import { failStream } from '../services/streams.ts';
 import { refuse } from '../services/unary.ts';
-import { asBuffer, RELAYED_HEADER, relayMetadata, Upstream } from './upstream.ts';
+import { asBuffer, PROXIED_HEADER, proxyMetadata, Upstream } from './upstream.ts';
 
 /** What programs call. What operators call, such as `member remove`, must not reach etcd by surprise. */
-const RELAYED_PATH = /^\/(etcdserverpb\.(KV|Watch|Lease|Auth)\/|v3lockpb\.|v3electionpb\.)|\/MemberList$/;
+const PROXIED_PATH = /^\/(etcdserverpb\.(KV|Watch|Lease|Auth)\/|v3lockpb\.|v3electionpb\.)|\/MemberList$/;
 const AUTHENTICATE = services['etcdserverpb.Auth'].Authenticate.path;
 const TOKEN_HEADERS = ['token', 'authorization'];
 const PASSED_HEADERS = [...TOKEN_HEADERS, 'hasleader', 'client-api-version'];
@@ -37,7 +37,7 @@ const PASSED_HEADERS = [...TOKEN_HEADERS, 'hasleader', 'client-api-version'];
 const same = (bytes: Buffer): Buffer => bytes;
 
 /** @param tlsOptions gives the member's certificate and authorities, for an etcd that has TLS */
-export function withRelay(
+export function withEtcdProxy(
   member: ServedMember,
   handlers: HandlerTable,
   config: ServerConfig,
@@ -63,11 +63,11 @@ export function withRelay(
     return upstream.client(move.state.sourceUrls, move.state.source);
   }
 
-  function isRelayed({ path, metadata, peerCommonName }: CallContext, request: Uint8Array | null): boolean {
+  function isProxied({ path, metadata, peerCommonName }: CallContext, request: Uint8Array | null): boolean {
     if (!move.isFollowing || member.ended) return false;
     const { phase, sourceUrls } = move.state;
     if (phase === Phase.SEALED || sourceUrls.length === 0) return false;
-    if (metadata.get(RELAYED_HEADER) !== undefined) return false;
+    if (metadata.get(PROXIED_HEADER) !== undefined) return false;
     if (path === AUTHENTICATE) return !isLoginForMove(request!);
     // A caller's certificate cannot be passed on, so etcd would not know who it is.
     const hasToken = TOKEN_HEADERS.some((name) => metadata.get(name) !== undefined);
@@ -78,23 +78,23 @@ export function withRelay(
     if (handler.kind === 'stream')
       return {
         kind: 'stream',
-        open: (call) => (isRelayed(call, null) ? relayStream(connect(call), call) : handler.open(call)),
+        open: (call) => (isProxied(call, null) ? proxyStream(connect(call), call) : handler.open(call)),
       };
     return {
       kind: 'unary',
       handle(request, call) {
-        if (isRelayed(call, request)) void relayUnary(connect(call), Buffer.from(request), call);
+        if (isProxied(call, request)) void proxyUnary(connect(call), Buffer.from(request), call);
         else handler.handle(request, call);
       },
     };
   }
 
   return new Map(
-    Array.from(handlers, ([path, handler]) => [path, RELAYED_PATH.test(path) ? wrap(handler) : handler]),
+    Array.from(handlers, ([path, handler]) => [path, PROXIED_PATH.test(path) ? wrap(handler) : handler]),
   );
 }
 
-async function relayUnary(
+async function proxyUnary(
   connecting: Promise<Client | null>,
   request: Buffer,
   call: UnaryCall,
@@ -102,14 +102,14 @@ async function relayUnary(
   const metadata = metadataOf(call);
   const client = await connecting;
   if (client === null) return refuse(call, 'MEMBER_JOINING');
-  const relayed = client.makeUnaryRequest(call.path, same, same, request, metadata, (error, response) => {
+  const proxied = client.makeUnaryRequest(call.path, same, same, request, metadata, (error, response) => {
     if (error === null) call.reply(response!);
     else call.fail(statusOf(error), error.details);
   });
-  call.onCancel(() => relayed.cancel());
+  call.onCancel(() => proxied.cancel());
 }
 
-function relayStream(connecting: Promise<Client | null>, call: StreamCall): StreamListener {
+function proxyStream(connecting: Promise<Client | null>, call: StreamCall): StreamListener {
   const metadata = metadataOf(call);
   call.pause();
   const opening = connecting.then((client) => {
@@ -140,7 +140,7 @@ function connected(stream: ClientDuplexStream<Uint8Array, Buffer>, call: StreamC
 }
 
 function metadataOf(call: CallContext): Metadata {
-  const metadata = relayMetadata();
+  const metadata = proxyMetadata();
   for (const name of PASSED_HEADERS) {
     const value = call.metadata.get(name);
     if (typeof value === 'string') metadata.set(name, value);

@@ -10,7 +10,7 @@ export interface Write {
   readonly generation: number;
 }
 
-export class Ledger {
+export class Checker {
   /** Acknowledged writes that no watch has shown yet, by revision and key. */
   readonly #acknowledged = new Map<string, number>();
   /** Events that arrived before their write's response, which travels on a different stream. */

@@ -7,7 +7,7 @@ import type { Env } from '../env.ts';
 import { ThrottledLog } from '../logging/throttled-log.ts';
 
 /** Marks our calls, so that a URL which leads back to a following member makes no loop. */
-export const RELAYED_HEADER = 'quorate-relayed';
+export const PROXIED_HEADER = 'quorate-relayed';
 /** With this header, etcd does not take the name in our certificate for that of the caller. */
 const GATEWAY_HEADER = 'grpcgateway-accept';
 const WATCH = services['etcdserverpb.Watch'].Watch.path;
@@ -27,9 +27,9 @@ const CHANNEL_OPTIONS = {
 export const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-export function relayMetadata(): Metadata {
+export function proxyMetadata(): Metadata {
   const metadata = new Metadata();
-  for (const name of [RELAYED_HEADER, GATEWAY_HEADER]) metadata.set(name, 'true');
+  for (const name of [PROXIED_HEADER, GATEWAY_HEADER]) metadata.set(name, 'true');
   return metadata;
 }
 
@@ -111,7 +111,7 @@ export class Upstream {
 /** Only a watch tells it without a login: even its refusal has a header. A learner serves none. */
 function clusterIdAt(client: Client, env: Env): Promise<bigint | undefined> {
   const deadline = env.wallMs() + CONNECT_TIMEOUT_MS;
-  const stream = client.makeBidiStreamRequest(WATCH, asBuffer, WatchResponse.decode, relayMetadata(), {
+  const stream = client.makeBidiStreamRequest(WATCH, asBuffer, WatchResponse.decode, proxyMetadata(), {
     deadline,
   });
   stream.write(WatchRequest.encode({ createRequest: { key: Uint8Array.of(0) } }));

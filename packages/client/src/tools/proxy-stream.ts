@@ -4,7 +4,7 @@ import type { ClientError } from '../base/errors.ts';
 import type { CallOptions } from '../base/options.ts';
 import type { RootKeyspace } from '../keyspace/keyspace.ts';
 
-export interface RelayedStream<Q> {
+export interface ProxiedStream<Q> {
   send(request: Init<Q>): void;
   pause(): void;
   resume(): void;
@@ -14,11 +14,11 @@ export interface RelayedStream<Q> {
 /**
  * Opens a call that streams both ways. It is not opened again after a failure: the other client does that.
  */
-export async function relayStream<Q, R>(
+export async function proxyStream<Q, R>(
   client: RootKeyspace,
   method: MethodDescriptor<Q, R>,
   listener: { onMessage(response: R): void; onEnd(error: ClientError | null): void },
   options: CallOptions,
-): Promise<RelayedStream<Q>> {
+): Promise<ProxiedStream<Q>> {
   return client.rpc.openStream(method, await client.rpc.route(options), options, listener);
 }

@@ -1,7 +1,7 @@
 /**
  * What a rate limiter stores for one key, and how it decides. Members and clients both run this.
  *
- * The ledger is a sliding window. It lists the recent admissions in buckets, each with the time at which its
+ * A sliding window lists the recent admissions in buckets, each with the time at which its
  * newest stops counting. Nothing stops counting early, so no span of `perMs` ever has more than `limit`.
  *
  * It is part of the log's format: once released, what it decides must not change.
@@ -28,7 +28,7 @@ export interface Now {
 export type Bucket = readonly [untilMs: number, count: number];
 
 /** What a ledger's times refer to: the time of day of the members, or the end of the key's lease. */
-export type LedgerClock = 'members' | 'lease';
+export type WindowClock = 'members' | 'lease';
 
 /** An admission counts for at most this fraction of `perMs` too long. */
 const BUCKETS_PER_WINDOW = 20;
@@ -43,14 +43,14 @@ export function isValidRate(limit: number, perMs: number): boolean {
   return isWithin(limit, MAX_LIMIT) && isWithin(perMs, MAX_PER_MS);
 }
 
-export function formatLedger(clock: LedgerClock, buckets: readonly Bucket[]): string {
+export function formatWindow(clock: WindowClock, buckets: readonly Bucket[]): string {
   let text: string = clock;
   for (const [untilMs, count] of buckets) text += ` ${untilMs}:${count}`;
   return text;
 }
 
-/** The buckets that still count, oldest first. Text that is no ledger has none. */
-export function parseLedger(text: string, clock: LedgerClock, { perMs, fixed }: Rate, now: Now): Bucket[] {
+/** The buckets that still count, oldest first. Text that is no window has none. */
+export function parseWindow(text: string, clock: WindowClock, { perMs, fixed }: Rate, now: Now): Bucket[] {
   const lastMs = now.latestMs + (fixed ? MAX_PER_MS : perMs) + MAX_AHEAD_MS;
   const isOwnClock = text.startsWith(clock) && text[clock.length] === ' ';
   const buckets: Bucket[] = [];

@@ -1,13 +1,13 @@
 import { Random } from '@quorate/testing';
 import { expect, test } from 'vitest';
-import { admit, formatLedger, type LedgerClock, parseLedger, type Rate } from './ledger.ts';
+import { admit, formatWindow, parseWindow, type Rate, type WindowClock } from './sliding-window.ts';
 
 function limiterOf(rate: Rate) {
   let text = '';
-  return (count: number, timeMs: number, clock: LedgerClock = 'members', cost = 1) => {
+  return (count: number, timeMs: number, clock: WindowClock = 'members', cost = 1) => {
     const now = { earliestMs: timeMs, latestMs: timeMs };
-    const { admission, buckets } = admit(parseLedger(text, clock, rate, now), rate, count, now, cost);
-    if (buckets !== null) text = formatLedger(clock, buckets);
+    const { admission, buckets } = admit(parseWindow(text, clock, rate, now), rate, count, now, cost);
+    if (buckets !== null) text = formatWindow(clock, buckets);
     return { ...admission, bytes: text.length };
   };
 }

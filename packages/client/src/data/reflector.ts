@@ -26,7 +26,7 @@ const LIST_AGAIN_MS = { first: 50, last: 2_000 };
  */
 const ASK_AGAIN_MS = { first: 2, last: 100 };
 
-export class Replica<Value> implements Source<Value> {
+export class Reflector<Value> implements Source<Value> {
   /** The store held exactly this content at this revision. */
   revision = 0;
   readonly client: Keyspace;
@@ -44,8 +44,8 @@ export class Replica<Value> implements Source<Value> {
   /** Ends the watch. Its argument says whether the range has to be listed again. */
   #interrupt: (mustList: boolean) => void = () => {};
   /**
-   * A stream for this replica alone, from the first time that it needs a progress report. etcd gives none on
-   * a stream where any other watch is behind, or waits for the next revision.
+   * A stream for this reflector alone, from the first time that it needs a progress report. etcd gives none
+   * on a stream where any other watch is behind, or waits for the next revision.
    */
   #ownHub: WatchHub | undefined;
   #trustsProgress: boolean | undefined;
