@@ -17,6 +17,9 @@ importers:
       vitepress:
         specifier: ^1.6.4
         version: 1.6.4(@algolia/client-search@5.68.0)(postcss@8.5.36)(search-insights@2.17.3)
+      vue:
+        specifier: ^3.5.49
+        version: 3.5.49
 
 packages:
 

@@ -1,9 +1,10 @@
 /** The manual's site. The Markdown is written for a repository's host, and is read here in the same way. */
+import { join } from 'node:path';
 import { slug } from 'github-slugger';
 import { preload, renderSync } from 'mermaid';
-import { defineConfig, type MarkdownRenderer } from 'vitepress';
+import { defineConfig, type MarkdownRenderer, type Plugin } from 'vitepress';
 import { REPOSITORY, resolveLink, writeSources } from './links.ts';
-import { NOT_PAGES, routeOf } from './pages.ts';
+import { NOT_PAGES, ROOT, routeOf } from './pages.ts';
 import { NAVIGATION, SIDEBAR } from './sidebar.ts';
 
 /** These would crowd the manual out of the results of a search. */
@@ -33,6 +34,14 @@ function readAsOnHost(markdown: MarkdownRenderer): void {
   };
 }
 
+/** The pages are compiled to modules that import Vue, but lie outside the folder that has it installed. */
+const vueOfSite: Plugin = {
+  name: 'vue-of-site',
+  resolveId(id) {
+    return /^vue($|\/)/.test(id) ? this.resolve(id, join(ROOT, 'site', 'package.json')) : null;
+  },
+};
+
 export default defineConfig({
   title: 'Quorate',
   description: 'An etcd-compatible, strongly consistent key-value store in TypeScript.',
@@ -50,7 +59,7 @@ export default defineConfig({
   },
   buildEnd: ({ outDir }) => writeSources(outDir),
   // The largest chunk is the index of the search, which is loaded only on demand.
-  vite: { build: { chunkSizeWarningLimit: 2_000, reportCompressedSize: false } },
+  vite: { plugins: [vueOfSite], build: { chunkSizeWarningLimit: 2_000, reportCompressedSize: false } },
   themeConfig: {
     nav: [...NAVIGATION, ...(REPOSITORY === null ? [] : [{ text: 'Source', link: REPOSITORY }])],
     sidebar: SIDEBAR,
