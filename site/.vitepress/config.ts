@@ -1,15 +1,16 @@
 /** The manual's site. The Markdown is written for a repository's host, and is read here in the same way. */
 import { join } from 'node:path';
 import { slug } from 'github-slugger';
-import { preload, renderSync } from 'mermaid';
+import { initialize, preload, renderSync } from 'mermaid';
 import { defineConfig, type MarkdownRenderer, type Plugin } from 'vitepress';
 import { REPOSITORY, resolveLink, writeSources } from './links.ts';
 import { NOT_PAGES, ROOT, routeOf } from './pages.ts';
-import { NAVIGATION, SIDEBAR } from './sidebar.ts';
+import { SIDEBAR } from './sidebar.ts';
 
 /** These would crowd the manual out of the results of a search. */
 const NOT_SEARCHED = /CHANGELOG|FORMAT|README\.zh|^tests\/|\/src\/|^docs\/decisions\//;
 
+initialize({ xyChart: { width: 900 } });
 // Markdown is rendered synchronously, so each type of chart must be loaded before.
 await preload({ types: ['xychart'] });
 
@@ -55,19 +56,32 @@ export default defineConfig({
     anchor: { slugify: (text) => slug(text) },
     attrs: { disable: true },
     languageAlias: { example: 'ini' },
+    // On a busy machine, the highlighter would give up on a line after half a second.
+    codeTransformers: [{ preprocess: (_, options) => void Object.assign(options, { tokenizeTimeLimit: 0 }) }],
     config: readAsOnHost,
   },
   buildEnd: ({ outDir }) => writeSources(outDir),
   // The largest chunk is the index of the search, which is loaded only on demand.
   vite: { plugins: [vueOfSite], build: { chunkSizeWarningLimit: 2_000, reportCompressedSize: false } },
   themeConfig: {
-    nav: [...NAVIGATION, ...(REPOSITORY === null ? [] : [{ text: 'Source', link: REPOSITORY }])],
+    nav: [
+      { text: '中文', link: '/README.zh.md' },
+      ...(REPOSITORY === null ? [] : [{ text: 'Source', link: REPOSITORY }]),
+    ],
     sidebar: SIDEBAR,
     outline: [2, 3],
     search: {
       provider: 'local',
       options: {
         detailedView: true,
+        miniSearch: {
+          searchOptions: {
+            fuzzy: 0.1,
+            // The guides come before the references. This function is sent to the browser as text.
+            boostDocument: (id: string) =>
+              /\/docs\/(?!client\/api|compatibility|performance)/.test(id) ? 2 : 1,
+          },
+        },
         _render: (source, env, markdown) =>
           NOT_SEARCHED.test(env.relativePath) ? '' : markdown.render(source, env),
       },

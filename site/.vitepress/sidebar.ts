@@ -89,10 +89,3 @@ export const SIDEBAR: Item[] = [
     group('Decisions', matching(/^docs\/decisions\//)),
   ]),
 ];
-
-const firstLink = (item: Item): string => item.link ?? firstLink(item.items![0]!);
-
-export const NAVIGATION: DefaultTheme.NavItem[] = [
-  ...SIDEBAR.map((section) => ({ text: section.text!.split(' ')[0]!, link: firstLink(section) })),
-  { text: '中文', link: '/README.zh.md' },
-];

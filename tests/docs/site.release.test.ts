@@ -4,7 +4,7 @@ import { existsSync, globSync, mkdtempDisposableSync, readFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ROOT } from '../site/.vitepress/pages.ts';
+import { ROOT } from '../../site/.vitepress/pages.ts';
 
 const BASE = '/manual/';
 
@@ -40,7 +40,7 @@ test('the site has no dead link or anchor, and draws its charts', () => {
 test('with a known repository, links to the sources lead to its host', async () => {
   vi.stubEnv('QUORATE_REPOSITORY', 'git@git.example:team/quorate.git');
   onTestFinished(() => void vi.unstubAllEnvs());
-  const { resolveLink } = await import('../site/.vitepress/links.ts');
+  const { resolveLink } = await import('../../site/.vitepress/links.ts');
   const links = ['../scripts/site.mjs', '../scripts', '../packages/ctl#shell-completion'];
   expect(links.map((link) => resolveLink('docs/install.md', link))).toEqual([
     'https://git.example/team/quorate/blob/HEAD/scripts/site.mjs',

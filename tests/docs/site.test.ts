@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { PAGES } from '../site/.vitepress/pages.ts';
-import { SIDEBAR } from '../site/.vitepress/sidebar.ts';
+import { PAGES } from '../../site/.vitepress/pages.ts';
+import { SIDEBAR } from '../../site/.vitepress/sidebar.ts';
 
 const linksOf = (items) => items.flatMap(({ link, items = [] }) => [link, ...linksOf(items)]);
 
