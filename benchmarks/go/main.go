@@ -26,6 +26,9 @@ type job struct {
 	Endpoints   []string
 	CA          string
 	User        string
+	Identity    *identity
+	Root        *identity
+	InTurns     bool
 	Connections int
 	Callers     int
 	Keys        int
@@ -34,6 +37,9 @@ type job struct {
 	WarmupSec   float64
 	Seconds     float64
 }
+
+// An identity is a client's certificate and its key, as PEM.
+type identity struct{ Cert, Key string }
 
 var workloads = map[string]func(job, *meter){
 	"put":          closedLoop(put),
@@ -67,6 +73,7 @@ var workloads = map[string]func(job, *meter){
 	"count-gone":   countDeleted,
 	"aged":         putIntoAged,
 	"steady":       steady,
+	"production":   production,
 	"put-and-read": putAndRead,
 	"fan-out":      fanOut,
 	"idle-watches": idleWatches,
@@ -124,6 +131,9 @@ func (j job) connect(i int) *clientv3.Client {
 	if j.CA != "" {
 		config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
 		config.TLS.RootCAs.AppendCertsFromPEM([]byte(j.CA))
+	}
+	if j.Identity != nil {
+		config.TLS.Certificates = []tls.Certificate{must(tls.X509KeyPair([]byte(j.Identity.Cert), []byte(j.Identity.Key)))}
 	}
 	client := must(clientv3.New(config))
 	must(client.Get(ctx, key(0)))

@@ -19,7 +19,7 @@ export interface Group {
   /** One member, which gets this role, has its data in that folder. */
   readonly slowDisk?: { readonly role: 'leader' | 'follower'; readonly volume: string };
   readonly fill?: Fill;
-  /** The load of this group, which has one member, connects over TLS. */
+  /** The load connects over TLS. A cluster also has it between members, and knows users by certificate. */
   readonly tls?: true;
   /** Authentication is on, and the calls of closed and open loops carry a token. */
   readonly accounts?: Accounts;

@@ -10,6 +10,7 @@ const LONE = { connections: 1, callers: 1 };
 const PODS = { keys: 50 * K, valueBytes: 1_500, callers: 8 };
 /** The everyday load of a small Kubernetes cluster. */
 const STEADY = { connections: 60, keys: 3 * K, valueBytes: 2_000, items: 50 };
+const PRODUCTION = { connections: 9, keys: 6_400, valueBytes: 5 * K };
 
 function go(name: string, workload: GoLoad['workload'], load: Partial<GoLoad> = {}, unit = 'calls'): Case {
   return { name, unit, kind: 'go', load: { ...USUAL, workload, ...load } };
@@ -17,7 +18,15 @@ function go(name: string, workload: GoLoad['workload'], load: Partial<GoLoad> = 
 
 const alone = (one: Case, more: Partial<Group> = {}): Group => ({ name: one.name, cases: [one], ...more });
 
+const production = (name: string, load: Partial<GoLoad> = {}): Group =>
+  alone(go(`production: ${name}`, 'production', { ...PRODUCTION, ...load }), { members: 3, tls: true });
+
 export const goGroups: readonly Group[] = [
+  production('5 kB'),
+  production('1 kB', { valueBytes: K }),
+  production('20 kB', { valueBytes: 20 * K }),
+  production('500 writes a second of 5 kB', { items: 500 }),
+  production('500 writes a second of 256 bytes', { items: 500, valueBytes: 256 }),
   alone(go('clientv3: put, 1 client', 'put', LONE), { hasFloor: true }),
   alone(go('clientv3: put, 64 clients', 'put'), { hasFloor: true }),
   alone(go('clientv3: put, 256 clients', 'put', { callers: 256 }), { hasFloor: true }),

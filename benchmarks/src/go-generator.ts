@@ -7,6 +7,7 @@ import { spawnBound } from '@quorate/testing';
 import { buildGo } from '../../tests/support/go.ts';
 import type { JobResult } from './load/job.ts';
 import { processFigures, startUsage } from './process-figures.ts';
+import type { Identity } from './secure-cluster.ts';
 
 export interface GoLoad {
   readonly workload:
@@ -55,6 +56,7 @@ export interface GoLoad {
     | 'count-gone'
     | 'aged'
     | 'steady'
+    | 'production'
     | 'put-and-read'
     | 'fan-out'
     | 'idle-watches'
@@ -81,6 +83,11 @@ export interface GoJob extends GoLoad {
   readonly endpoints: readonly string[];
   /** PEM. When set, connections use TLS. */
   readonly ca?: string;
+  /** The certificates of the load's user and of root. */
+  readonly identity?: Identity;
+  readonly root?: Identity;
+  /** Whether the server runs for only half of the time. */
+  readonly inTurns?: boolean;
   /** Its password is its name. */
   readonly user?: string;
   /** Whether the generator takes only the CPU time that the server and other generators leave. */

@@ -63,6 +63,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => 
 
 /** Any other load would pile up while its server is stopped. */
 function isClosedLoop(one: Case): boolean {
+  if (one.kind === 'go' && one.load.workload === 'production') return one.load.items === 0;
   if (one.kind === 'go')
     return CLOSED_WORKLOADS.includes(one.load.workload) || /^list|-beside-/.test(one.load.workload);
   return one.kind === 'closed' || one.kind === 'keep-alive';

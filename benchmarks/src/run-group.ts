@@ -117,7 +117,8 @@ async function load(
   const idleBytes = processFigures(server.pids).anonymousBytes;
   let peakBytes = idleBytes;
   const kind = 'meanwhile' in one ? one.meanwhile : undefined;
-  const probe = await Probe.start(server.endpoints[0], token);
+  // The probe has no certificate.
+  const probe = server.tls?.identity ? undefined : await Probe.start(server.endpoints[0], token);
   const sampling = setInterval(() => {
     try {
       peakBytes = Math.max(peakBytes, processFigures(server.pids).anonymousBytes);
@@ -128,15 +129,15 @@ async function load(
   try {
     const beside =
       kind === undefined ? undefined : startMeanwhile(kind, server.endpoints[0], settings.warmupSec * 1_000);
-    const result = await generate(one, server, settings, token, () => probe.reset());
+    const result = await generate(one, server, settings, token, () => probe?.reset());
     const endBytes = processFigures(server.pids).anonymousBytes;
-    const longestStallMs = probe.longestMs();
+    const stall = probe && { longestStallMs: probe.longestMs() };
     const besideSec = settings.warmupSec + settings.seconds;
     const work = await beside?.stop();
     return {
       figures: {
         ...loadFigures(result),
-        longestStallMs,
+        ...stall,
         idleMemoryMib: idleBytes / MIB,
         peakMemoryMib: Math.max(peakBytes, endBytes) / MIB,
         endMemoryMib: endBytes / MIB,
@@ -148,7 +149,7 @@ async function load(
     };
   } finally {
     clearInterval(sampling);
-    probe.stop();
+    probe?.stop();
   }
 }
 
@@ -165,8 +166,9 @@ function generate(
   const core = settings.pin ? GENERATOR_CORE : null;
   // The leader comes last, so that a lone client is at a follower, as most are.
   const endpoints = server.endpoints.toReversed();
+  const inTurns = settings.turns !== undefined;
   return runGoJob(
-    { ...one.load, ...target(server), endpoints, ...server.tls, seconds, warmupSec, core },
+    { ...one.load, ...target(server), endpoints, ...server.tls, seconds, warmupSec, core, inTurns },
     onMeasuring,
   );
 }

@@ -11,6 +11,7 @@ import type { Run } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 
 const GO_CASES = [
+  'production: 5 kB',
   'clientv3: range of 100 keys',
   'clientv3: txn, compare and put, 64 clients',
   'lists: a namespace of 250 pods',

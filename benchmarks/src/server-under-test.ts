@@ -22,6 +22,7 @@ import {
   TestCertificate,
 } from '@quorate/testing';
 import type { ServerName } from './figures.ts';
+import { enableUsers, makeSecurity, type Security } from './secure-cluster.ts';
 
 /** Enough for the first line of a stack dump, which names the cause. */
 const OUTPUT_CHARACTERS = 64_000;
@@ -31,7 +32,9 @@ export interface ServerUnderTest {
   /** One per member, with the leader first. */
   readonly endpoints: readonly [leader: string, ...others: string[]];
   /** A further listener, when TLS was asked for. Only the measured load uses it. */
-  readonly tls?: { readonly endpoints: readonly string[]; readonly ca: string };
+  readonly tls?: { readonly endpoints: readonly string[]; readonly ca: string } & Partial<
+    Security['callers']
+  >;
   readonly pids: readonly number[];
   /** Holds the data of all members. */
   readonly folder: string;
@@ -48,7 +51,6 @@ export interface StartOptions<Name extends ServerName = 'quorate' | 'etcd'> {
   readonly roundTripMs?: number;
   /** The last member of a cluster gets this role, and has its data in this folder. */
   readonly slow?: { readonly role: 'leader' | 'follower'; readonly folder: string } | undefined;
-  /** For one member only. */
   readonly tls?: boolean;
   readonly folder: string;
   readonly command?: ServerCommand | undefined;
@@ -61,8 +63,8 @@ export interface StartOptions<Name extends ServerName = 'quorate' | 'etcd'> {
 export function startServer({ name, ...rest }: StartOptions<ServerName>): Promise<ServerUnderTest> {
   if (name === 'null') return startNull(rest.folder, rest.tls ?? false);
   const options = { name, ...rest };
-  if (options.tls) return startWithTls(options);
-  return options.members === 1 ? startOne(options) : startCluster(options);
+  if (options.members > 1) return startCluster(options);
+  return options.tls ? startWithTls(options) : startOne(options);
 }
 
 /** Run from source, Node's type stripper would count as the floor's memory. @returns the script */
@@ -143,7 +145,9 @@ async function startOne(
 async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
   const { name, folder, flags, env, slow, roundTripMs = 0 } = options;
   const mesh = new Mesh(() => new Map());
-  const ports = await freePorts(options.members * 3);
+  const ports = await freePorts(options.members * 4);
+  const tlsEndpoints = ports.slice(options.members * 3).map((port) => `127.0.0.1:${port}`);
+  const security = options.tls ? makeSecurity(folder) : undefined;
   const members = Array.from({ length: options.members }, (_, i) => {
     const clientPort = ports[3 * i] as number;
     const peerPort = ports[3 * i + 1] as number;
@@ -154,8 +158,11 @@ async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
       ownClientPort: clientPort,
       ownPeerPort: roundTripMs > 0 ? (ports[3 * i + 2] as number) : peerPort,
       folder: join(slow && i === options.members - 1 ? slow.folder : folder, `m${i + 1}`),
+      hasPeerTls: security !== undefined,
     };
-    const member = new ClusterMember(name, place, flags, env);
+    const listeners = `--listen-client-urls=http://127.0.0.1:${clientPort},https://${tlsEndpoints[i]}`;
+    const secure = security === undefined ? [] : [...security.flags, listeners];
+    const member = new ClusterMember(name, place, [...flags, ...secure], env);
     member.command = options.command;
     return member;
   });
@@ -176,7 +183,9 @@ async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
     const ordered = [...members.slice(leader), ...members.slice(0, leader)].map(({ endpoint }) => endpoint);
     const pids = members.map(({ pid }) => pid);
     const output = () => members.map((member) => member.output().slice(-OUTPUT_CHARACTERS)).join('\n');
-    return { name, endpoints: ordered as [string, ...string[]], pids, folder, output, end };
+    if (security !== undefined) await enableUsers(ordered[0]!);
+    const tls = security && { tls: { endpoints: tlsEndpoints, ...security.callers } };
+    return { name, endpoints: ordered as [string, ...string[]], ...tls, pids, folder, output, end };
   } catch (error) {
     await end('SIGKILL');
     throw error;

@@ -25,6 +25,8 @@ export interface MemberPlace {
   readonly folder: string;
   /** By default `data` in the folder. */
   readonly dataDirectory?: string | undefined;
+  /** The flags must then name the certificates. */
+  readonly hasPeerTls?: boolean;
 }
 
 export class ClusterMember {
@@ -84,7 +86,11 @@ export class ClusterMember {
   }
 
   get peerUrl(): string {
-    return `http://127.0.0.1:${this.place.peerPort}`;
+    return this.#peerUrlAt(this.place.peerPort);
+  }
+
+  #peerUrlAt(port: number): string {
+    return `${this.place.hasPeerTls ? 'https' : 'http'}://127.0.0.1:${port}`;
   }
 
   get isRunning(): boolean {
@@ -118,7 +124,7 @@ export class ClusterMember {
         `--data-dir=${this.dataDirectory}`,
         `--listen-client-urls=http://127.0.0.1:${place.ownClientPort}`,
         `--advertise-client-urls=http://${this.endpoint}`,
-        `--listen-peer-urls=http://127.0.0.1:${place.ownPeerPort}`,
+        `--listen-peer-urls=${this.#peerUrlAt(place.ownPeerPort)}`,
         `--initial-advertise-peer-urls=${this.peerUrl}`,
         `--initial-cluster=${cluster.initial}`,
         `--initial-cluster-state=${cluster.state}`,
