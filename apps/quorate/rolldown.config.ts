@@ -8,6 +8,7 @@
 import { resolve } from 'node:path';
 import type { RolldownOptions } from 'rolldown';
 import { OUT_FOLDER } from '../../tsup.base.ts';
+import { privateNamesPlugin } from './build/private-names.ts';
 import { governedPlugin, programPlugin } from './build/program-plugin.ts';
 
 const SCRIPTS = {
@@ -33,6 +34,7 @@ export default Object.entries(SCRIPTS).map(
     preserveEntrySignatures: false,
     plugins: [
       plugin,
+      privateNamesPlugin(),
       name === 'mvcc/writer-worker' && governedPlugin(source, { servesClients: false }),
       name === 'server/connection-worker' && governedPlugin(source, { servesClients: true }),
     ],

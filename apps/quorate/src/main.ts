@@ -31,6 +31,7 @@ import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
 import { ThreadHeaps } from './memory/thread-heaps.ts';
 import { notifySystemd } from './systemd.ts';
+import { optimizeSooner } from './unsafe/v8-flags.ts';
 import { quorateVersion } from './version.ts';
 
 const EXIT_FAILURE = 1;
@@ -136,8 +137,9 @@ async function serve(config: ServerConfig, isJoin: boolean): Promise<void> {
   }
   const hadKeys = server.member.store.revision > 1;
   afterFirstElection(server.member, SETTLE_MS, () => {
-    // The cache is saved first: it is only valid for the flags of the start, and the governor changes one.
+    // The cache is saved first: it is only valid for the flags of the start, and what follows changes some.
     channel(STARTED_CHANNEL).publish(coverageOf(server, hadKeys));
+    optimizeSooner();
     governProcess(config.memory.garbageBytes, threads, server);
   });
   server.whenJoined(() => {

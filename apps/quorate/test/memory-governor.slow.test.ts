@@ -13,6 +13,7 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
     footprintMib: 40,
     youngBuffersMib: 0,
     putMib: 0,
+    pauseMs: 16 / 3,
   };
   const calls = { compact: vi.fn(), dropCaches: vi.fn(), trim: vi.fn(), retain: vi.fn() };
   const governor = new MemoryGovernor({
@@ -36,7 +37,7 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
     for (let i = 0; i < 4; i++) {
       state.nowMs += (1000 * state.headroomMib) / mibPerSec;
       state.headroomMib = (LIVE_MIB * state.percent) / 100;
-      governor.collected(state.nowMs, state.nowMs);
+      governor.collected(state.nowMs, state.nowMs, state.pauseMs);
     }
     return state.headroomMib;
   }
@@ -52,6 +53,12 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
 test('the headroom follows the rate of garbage up and down, within its bounds', () => {
   expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([12, 40, 96, 40, 12]);
   expect(simulate(24 * MIB).makeGarbage(1000)).toBe(24);
+});
+
+test('a machine that is five times slower at everything gets the same headroom', () => {
+  const { state, makeGarbage } = simulate();
+  state.pauseMs *= 5;
+  expect(makeGarbage(50 / 5)).toBe(40);
 });
 
 test('buffers are scavenged before they use up the headroom', () => {
@@ -83,7 +90,7 @@ test("without a memory limit, the buffers of large puts get V8's own 64 MiB", ()
 test('collections of an idle process are no sign of garbage', () => {
   const { governor, state } = simulate();
   const before = state.percent;
-  for (let i = 1; i < 5; i++) governor.collected(8_000 * i, 50 * i);
+  for (let i = 1; i < 5; i++) governor.collected(8_000 * i, 50 * i, 5);
   expect(state.percent).toBe(before);
 });
 

@@ -35,6 +35,16 @@ test('the less a heap may grow, the more often it is collected', async () => {
   expect(await collections(30)).toBeGreaterThan(2 * (await collections(1000)));
 });
 
+test('a function is optimised after fewer calls', async () => {
+  const isOptimised = async (first: string) => {
+    const program = `${first};
+      function often(point) { return point.x * point.y + point.x; }
+      for (let x = 0; x < 300; x++) often({ x, y: 2 });`;
+    return /compiling .*often/.test(await printed(['--trace-opt', '--predictable'], program));
+  };
+  expect([await isOptimised(''), await isOptimised('flags.optimizeSooner()')]).toEqual([false, true]);
+});
+
 test("a worker's own size of the young generation wins over that of the command line", async () => {
   const program = `import { Worker } from 'node:worker_threads';
     const limit = () => new Promise((resolve) => {

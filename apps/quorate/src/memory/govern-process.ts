@@ -40,8 +40,9 @@ export function governProcess(maxHeadroomBytes: number, threads: ThreadHeaps, se
     putBytes: () => server.member.activity.putBytes,
   });
   new PerformanceObserver((list) => {
-    for (const { detail, startTime } of list.getEntries() as GcEntry[]) {
-      if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) governor.collected(startTime, cpuMs());
+    for (const { detail, startTime, duration } of list.getEntries() as GcEntry[]) {
+      if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR)
+        governor.collected(startTime, cpuMs(), duration);
     }
   }).observe({ type: 'gc' });
 

@@ -13,8 +13,10 @@ import type { Allocator } from './allocator.ts';
 const MIB = 1024 * 1024;
 const MIN_HEADROOM_BYTES = 12 * MIB;
 const MAX_HEADROOM_BYTES = 96 * MIB;
-/** A full collection costs 1 to 2 ms per MiB of live heap. With this much CPU time between two, it is 3 %. */
-const SPACING_MS_PER_MIB = 50;
+/**
+ * With marking and sweeping, a full collection costs four to five of its pauses. This spacing makes it 3 %.
+ */
+const PAUSES_BETWEEN_COLLECTIONS = 150;
 /** Above this rate of garbage, faulting returned pages back in would cost several percent of a core. */
 const CHURN_BYTES_PER_MS = 64 * 1024;
 /** A value is allocated for its log entry and for the memtable. */
@@ -82,8 +84,12 @@ export class MemoryGovernor {
     this.#compact();
   }
 
-  /** Reports a full collection. @param cpuMs the CPU time of the process so far */
-  collected(nowMs: number, cpuMs: number): void {
+  /**
+   * Reports a full collection.
+   * @param cpuMs the CPU time of the process so far
+   * @param pauseMs how long it stopped the thread, which depends on the live heap and on the machine
+   */
+  collected(nowMs: number, cpuMs: number, pauseMs: number): void {
     // V8 also collects because a process is idle, long before the headroom is used up.
     const workedMs = Math.max(1, cpuMs - this.#collectedCpuMs);
     const isBusy = workedMs > BUSY_ABOVE * (nowMs - this.#collectedMs) && this.#idleTicks !== IDLE_TICKS;
@@ -94,7 +100,9 @@ export class MemoryGovernor {
     this.#noteFootprint();
     this.#mayHaveFreed = true;
     this.#headroomBytes = this.#nextHeadroomBytes;
-    this.#planHeadroom(Math.max(bytesPerMs, this.#putGarbageBytesPerMs));
+    this.#planHeadroom(
+      Math.max(bytesPerMs, this.#putGarbageBytesPerMs) * pauseMs * PAUSES_BETWEEN_COLLECTIONS,
+    );
     if (bytesPerMs >= CHURN_BYTES_PER_MS) this.#churn(nowMs);
   }
 
@@ -154,14 +162,13 @@ export class MemoryGovernor {
     this.#youngBufferBytes = bytes;
   }
 
-  #planHeadroom(garbageBytesPerMs: number): void {
+  #planHeadroom(wantedBytes: number): void {
     const { heap, maxHeadroomBytes } = this.#options;
     const liveBytes = heap.usedBytes();
-    const wanted = garbageBytesPerMs * SPACING_MS_PER_MIB * (liveBytes / MIB);
     this.#nextHeadroomBytes = Math.max(
       MIN_HEADROOM_BYTES,
       liveBytes / 4,
-      Math.min(wanted, MAX_HEADROOM_BYTES, maxHeadroomBytes),
+      Math.min(wantedBytes, MAX_HEADROOM_BYTES, maxHeadroomBytes),
     );
     heap.setGrowth(Math.round((100 * this.#nextHeadroomBytes) / liveBytes));
     this.#planYoungBuffers();

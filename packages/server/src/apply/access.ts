@@ -7,7 +7,11 @@ import { subtree } from './v2/layout.ts';
 export function accessOfStep(step: TxnStep): Access {
   const access: Requirement[] = [];
   collect(step, access);
-  return step.kind === 'txn' ? withoutRepeatedLeases(access) : access;
+  return step.kind === 'txn' && access.some(isOfLease) ? withoutRepeatedLeases(access) : access;
+}
+
+function isOfLease({ kind }: Requirement): boolean {
+  return kind === 'write-lease';
 }
 
 /** Checking a lease scans all its keys, and a transaction may name the same one thousands of times. */

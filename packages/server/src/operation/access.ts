@@ -45,6 +45,16 @@ export function write(key: Uint8Array, rangeEnd: Uint8Array = SINGLE_KEY): Requi
   return { kind: 'write', key, rangeEnd };
 }
 
+export function withOwnKeys(requirement: Requirement): Requirement {
+  if (!('key' in requirement)) return requirement;
+  const { kind, key, rangeEnd } = requirement;
+  return {
+    kind,
+    key: Buffer.from(key),
+    rangeEnd: rangeEnd.length === 0 ? SINGLE_KEY : Buffer.from(rangeEnd),
+  };
+}
+
 /** The key that a call is about: the first that it writes, or else the first that it reads. */
 export function firstKey(access: Access): Uint8Array | null {
   const need = access.find(({ kind }) => kind === 'write') ?? access.find(({ kind }) => kind === 'read');

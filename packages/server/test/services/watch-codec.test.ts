@@ -256,15 +256,6 @@ describe('WatchResponse', () => {
       expect(encodeEventsResponse(header, 1, 9, group)).toHaveLength(3);
     });
 
-    it('are copied out of a much larger buffer', () => {
-      const group = groupOf(storeOf([40_000]), false);
-      const event = group.events()[0]!;
-      Object.assign(event, {
-        encoded: Buffer.concat([event.encoded], 200_000).subarray(0, event.encoded.length),
-      });
-      expect(isLent(group)).toBe(false);
-    });
-
     it('give the same events in one response, in fragments and as JSON', async () => {
       const sizes = fc.array(fc.constantFrom(0, 1, 9_000, 70_000), { maxLength: 6 });
       const schema = schemaOf(WatchResponse.typeName);

@@ -13,7 +13,7 @@ import { metadataKeys, services } from '@quorate/proto';
 import type { Denial } from '../../auth/authorize.ts';
 import { CALL_BYTES } from '../../config/memory.ts';
 import type { Allowance } from '../../limits/throttle.ts';
-import { type Access, ANY_USER, type Caller, ROOT } from '../../operation/access.ts';
+import { type Access, ANY_USER, type Caller, ROOT, withOwnKeys } from '../../operation/access.ts';
 import { ObservedCalls } from '../activity/observed-calls.ts';
 import { endIfAbandoned, fail, refuse, replyParts } from '../unary.ts';
 import { Admission, statusOfDenial } from './admission.ts';
@@ -138,8 +138,9 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
         if (member.ended) return refuse(call, 'SERVER_STOPPED');
         if (denialUnread(borrowed, call) !== null) return runWhenSettled(Buffer.from(borrowed), call);
         try {
-          // The keys in `access` are views into the request, and a read needs them after this turn.
-          access = rule.access(isRead ? Buffer.from(borrowed) : borrowed);
+          access = rule.access(borrowed);
+          // Its keys are views into the request, and a read needs them after this turn.
+          if (isRead && access !== null) access = access.map(withOwnKeys);
         } catch (error) {
           return fail(call, error as Error);
         }

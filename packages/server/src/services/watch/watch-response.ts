@@ -167,14 +167,9 @@ function eventParts(group: EventGroup, events: readonly StoreEvent[], bytes: num
     return [encodeEvents(group, events, bytes)];
   return events.flatMap((event) => {
     const previous = group.previousOf(event);
-    const previousParts = previous === null ? [] : fieldParts(EVENT_PREV_KV, [standalone(previous.encoded)]);
-    return fieldParts(EVENTS, [standalone(event.encoded), ...previousParts]);
+    const previousParts = previous === null ? [] : fieldParts(EVENT_PREV_KV, [previous.encoded]);
+    return fieldParts(EVENTS, [event.encoded, ...previousParts]);
   });
-}
-
-/** Copies a record that would keep much else in memory for as long as a slow watcher likes. */
-function standalone(record: Uint8Array): Uint8Array {
-  return 2 * record.length > record.buffer.byteLength ? record : Buffer.from(record);
 }
 
 function encodeEvents(group: EventGroup, events: readonly StoreEvent[], bytes: number): Uint8Array {
