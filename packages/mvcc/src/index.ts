@@ -28,4 +28,4 @@ export { EventGroup } from './watch/event-group.ts';
 export { WatchHub } from './watch/hub.ts';
 export { WatchStream } from './watch/stream.ts';
 export * from './watch/types.ts';
-export { Watch, type WatchState } from './watch/watch.ts';
+export { Watch, type WatchConsumer, type WatchState } from './watch/watch.ts';

@@ -2,7 +2,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
 import { openStore } from '../store.ts';
 import { WatchHub } from '../watch/hub.ts';
-import type { WatchConsumer, WatchOptions, WatchRuntime } from '../watch/types.ts';
+import type { WatchOptions, WatchRuntime } from '../watch/types.ts';
+import type { WatchConsumer } from '../watch/watch.ts';
 
 const KEY: Uint8Array = Uint8Array.of(1, 2, 3);
 const STALLED: WatchRuntime = {

@@ -3,18 +3,17 @@
  * same events, so a further event costs one step however many they are.
  */
 import type { EventGroup } from './event-group.ts';
-import type { Watch } from './watch.ts';
 
-export class Cohort {
+export class Cohort<Member> {
   /** One of the watches, for the options. */
-  readonly first: Watch;
+  readonly first: Member;
   size = 0;
   /** The matches are `#group` and then the run `[#from, #to)`, which grows without allocating. */
   #group: EventGroup;
   #from = 0;
   #to = 0;
 
-  constructor(first: Watch, root: EventGroup) {
+  constructor(first: Member, root: EventGroup) {
     this.first = first;
     this.#group = root;
   }

@@ -22,13 +22,12 @@ import type { Delivery } from './round.ts';
 import { type StreamHost, WatchStream } from './stream.ts';
 import {
   WATCH_DEFAULTS,
-  type WatchConsumer,
   type WatchHubOptions,
   type WatchRuntime,
   type WatchSource,
   type WatchStats,
 } from './types.ts';
-import type { Watch } from './watch.ts';
+import type { Watch, WatchConsumer } from './watch.ts';
 
 /** Maximum watches of closed streams to remove per turn. */
 const FORGET_PER_TURN = 2_000;

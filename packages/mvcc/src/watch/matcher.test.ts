@@ -3,8 +3,8 @@ import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { WatchHub } from './hub.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
-import { Matcher, type WatchEntry } from './matcher.ts';
-import { Watch } from './watch.ts';
+import { Matcher } from './matcher.ts';
+import { Watch, type WatchEntry } from './watch.ts';
 
 const text = fc.string({ unit: fc.constantFrom('a', 'b', '\0', '\xff'), maxLength: 4 });
 const high = fc.option(text, { nil: null });

@@ -8,13 +8,7 @@ import { fromLatin1 } from '../bytes.ts';
 import { KeyMap } from '../collections/key-map.ts';
 import type { KeyRange } from '../types.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
-import type { Watch } from './watch.ts';
-
-/** All watches of one range in one matcher. */
-export interface WatchEntry extends Interval {
-  /** Unordered. Each watch stores its index, for constant-time removal. */
-  readonly watches: Watch[];
-}
+import type { Watch, WatchEntry } from './watch.ts';
 
 export class Matcher {
   readonly #singles = new KeyMap<WatchEntry>();

@@ -5,7 +5,7 @@
  * range changes rapidly, its revisions are collected for a moment and sent together. Each range has its own
  * leaky bucket: an isolated change, or a short burst, is never delayed.
  */
-import type { WatchEntry } from './matcher.ts';
+import type { WatchEntry } from './watch.ts';
 
 /** The sustained interval between a range's rounds grows with its watches: 25,000 responses a second. */
 const INTERVAL_PER_WATCH_MS = 0.04;

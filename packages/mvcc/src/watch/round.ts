@@ -9,9 +9,9 @@ import { heldBytesOf } from '../records/stored-record.ts';
 import type { EventBatch, StoreEvent } from '../types.ts';
 import { Cohort } from './cohort.ts';
 import { EventGroup, PreviousRecords } from './event-group.ts';
-import type { Matcher, WatchEntry } from './matcher.ts';
+import type { Matcher } from './matcher.ts';
 import type { WatchSource } from './types.ts';
-import type { Watch } from './watch.ts';
+import type { Watch, WatchEntry } from './watch.ts';
 
 /** Reading the clock costs about as much as a delivery, so it is done periodically. */
 const DELIVERIES_PER_CLOCK_CHECK = 16;
@@ -45,7 +45,7 @@ export interface Delivery {
 
 /** A range's part in a round. `put` and `delete` are the revisions of its last scan for such an event. */
 interface Enrolment extends Record<StoreEvent['type'], number> {
-  readonly cohorts: Cohort[];
+  readonly cohorts: Cohort<Watch>[];
 }
 
 export class Round {
@@ -159,7 +159,7 @@ export class Round {
   }
 
   /** Returns the range's cohorts, with new ones for the watches whose first event this is. */
-  #enrol(range: WatchEntry, event: StoreEvent, revision: number): readonly Cohort[] {
+  #enrol(range: WatchEntry, event: StoreEvent, revision: number): readonly Cohort<Watch>[] {
     const enrolment = this.#enrolmentOf(range);
     const { cohorts } = enrolment;
     // Who joins depends only on the event's type and revision, and no watch of it is added meanwhile.

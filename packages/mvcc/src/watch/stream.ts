@@ -9,15 +9,8 @@ import type { Budget, Reservation } from '@quorate/runtime';
 import { assert } from '../assert.ts';
 import { isEmptyRange } from '../bytes.ts';
 import { upperBound } from '../read/range-scan.ts';
-import type {
-  WatchConsumer,
-  WatchId,
-  WatchOptions,
-  WatchRefusal,
-  WatchRuntime,
-  WatchSource,
-} from './types.ts';
-import { Watch } from './watch.ts';
+import type { WatchId, WatchOptions, WatchRefusal, WatchRuntime, WatchSource } from './types.ts';
+import { Watch, type WatchConsumer, type WatchParent } from './watch.ts';
 
 /** A watch and its place in the matcher take this much, without its keys. */
 const WATCH_OVERHEAD_BYTES = 512;
@@ -38,7 +31,7 @@ export interface StreamHost {
   forget(stream: WatchStream, watches: Iterator<Watch>): void;
 }
 
-export class WatchStream {
+export class WatchStream implements WatchParent {
   readonly consumer: WatchConsumer;
   readonly #host: StreamHost;
   readonly #onClose: () => void;
@@ -69,7 +62,6 @@ export class WatchStream {
     return this.#closed;
   }
 
-  /** Whether a watch waits for `resume`. */
   get hasParked(): boolean {
     return this.#parked.size > 0;
   }

@@ -1,8 +1,6 @@
 /** The watch hub's dependencies and public types. Read next: `hub.ts`. */
-import type { Budget, Owner, Scheduler } from '@quorate/runtime';
+import type { Budget, Scheduler } from '@quorate/runtime';
 import type { Store } from '../types.ts';
-import type { EventGroup } from './event-group.ts';
-import type { Watch } from './watch.ts';
 
 /** The part of a store that watches read. */
 export type WatchSource = Pick<
@@ -22,32 +20,6 @@ export interface WatchRuntime {
   readonly scheduler?: Scheduler | undefined;
   /** Uniform integer in `[0, bound)`. */
   randomInt(bound: number): number;
-}
-
-/**
- * The receiving end of a stream of watches. The hub calls it from its own turns, never from inside
- * `WatchStream.create`, so a caller can announce a watch before its first event.
- */
-export interface WatchConsumer {
-  /** Whose share of the hub's budget its watches take. */
-  readonly owner?: Owner;
-  /** Whether it is known to read quickly. Its responses then stay large while memory is short. */
-  readonly isQuick?: boolean;
-  /**
-   * Backpressure, checked before each `onEvents`. After returning true, call `WatchStream.resume` on drain.
-   * @param watch the one that has events, if any
-   */
-  isFull(watch?: Watch): boolean;
-  /**
-   * Delivers whole revisions in order: usually one, but several under load or while the watch catches up.
-   * @param group shared by watches with the same events; only valid during this call
-   * @param headerRevision the last event's for a live watch, otherwise the last that was read for it
-   */
-  onEvents(watch: Watch, group: EventGroup, headerRevision: number): void;
-  /** Everything through `revision` has been delivered to `watch`, or to the whole stream if it is null. */
-  onProgress(watch: Watch | null, revision: number): void;
-  /** History that the watch still needed was compacted: the watch has ended. */
-  onCompacted(watch: Watch, compactRevision: number): void;
 }
 
 export interface WatchOptions {

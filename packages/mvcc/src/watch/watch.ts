@@ -9,12 +9,12 @@
  * Everything before the position has been delivered. In a feed the position is max(`next`, the feed's
  * cursor), and `next` is updated on leaving. That way a watch that matches nothing costs nothing.
  */
+import type { Owner } from '@quorate/runtime';
 import { latin1 } from '../bytes.ts';
 import type { StoreEvent } from '../types.ts';
 import type { Cohort } from './cohort.ts';
 import type { EventGroup } from './event-group.ts';
-import type { WatchEntry } from './matcher.ts';
-import type { WatchStream } from './stream.ts';
+import type { Interval } from './interval-tree.ts';
 import type { WatchId, WatchOptions } from './types.ts';
 
 export type WatchState = 'live' | 'catching-up' | 'parked' | 'closed';
@@ -26,6 +26,48 @@ export interface WatchFeed {
   remove(watch: Watch): void;
 }
 
+/** All watches of one range in one matcher. */
+export interface WatchEntry extends Interval {
+  /** Unordered. Each watch stores its index, for constant-time removal. */
+  readonly watches: Watch[];
+}
+
+/**
+ * The receiving end of a stream of watches. The hub calls it from its own turns, never from inside
+ * `WatchStream.create`, so a caller can announce a watch before its first event.
+ */
+export interface WatchConsumer {
+  /** Whose share of the hub's budget its watches take. */
+  readonly owner?: Owner;
+  /** Whether it is known to read quickly. Its responses then stay large while memory is short. */
+  readonly isQuick?: boolean;
+  /**
+   * Backpressure, checked before each `onEvents`. After returning true, call `WatchStream.resume` on drain.
+   * @param watch the one that has events, if any
+   */
+  isFull(watch?: Watch): boolean;
+  /**
+   * Delivers whole revisions in order: usually one, but several under load or while the watch catches up.
+   * @param group shared by watches with the same events; only valid during this call
+   * @param headerRevision the last event's for a live watch, otherwise the last that was read for it
+   */
+  onEvents(watch: Watch, group: EventGroup, headerRevision: number): void;
+  /** Everything through `revision` has been delivered to `watch`, or to the whole stream if it is null. */
+  onProgress(watch: Watch | null, revision: number): void;
+  /** History that the watch still needed was compacted: the watch has ended. */
+  onCompacted(watch: Watch, compactRevision: number): void;
+}
+
+/** The stream that a watch belongs to, as the hub and the feeds see it. */
+export interface WatchParent {
+  readonly consumer: WatchConsumer;
+  readonly closed: boolean;
+  /** Whether a watch waits for the consumer to drain. */
+  readonly hasParked: boolean;
+  park(watch: Watch): void;
+  endCompacted(watch: Watch): void;
+}
+
 const SINGLE = 1;
 const WITHOUT_PUTS = 2;
 const WITHOUT_DELETES = 4;
@@ -35,7 +77,7 @@ const FRAGMENT = 32;
 
 export class Watch {
   readonly id: WatchId;
-  readonly stream: WatchStream;
+  readonly stream: WatchParent;
   /** Key or range start as latin1 text; see `interval-tree.ts`. */
   readonly low: string;
   readonly high: string | null;
@@ -50,11 +92,11 @@ export class Watch {
   entry: WatchEntry | null = null;
   slot = 0;
   /** Set from its first match in a round until the delivery. */
-  cohort: Cohort | null = null;
+  cohort: Cohort<Watch> | null = null;
   /** Had events since the last progress tick. */
   hadEvents = false;
 
-  constructor(stream: WatchStream, id: WatchId, options: WatchOptions, next: number) {
+  constructor(stream: WatchParent, id: WatchId, options: WatchOptions, next: number) {
     this.id = id;
     this.stream = stream;
     this.low = latin1(options.key);
