@@ -59,7 +59,7 @@ console.table({
   'random gets': compareGets(() => Math.random() * count),
   'gets in order': compareGets((position) => position),
   scan: {
-    binding: fastestNs(() => reader.scanLog({ low: EMPTY, high: null }, () => true)),
+    binding: fastestNs(() => reader.scan(LOG, { low: EMPTY, high: null }, () => true)),
     inPlace: fastestNs(() => mapped.scan(0, 0, () => true)),
   },
 });

@@ -140,8 +140,9 @@ function readBatch(reader: BackendReader, next: { main: number; sub: number }): 
   const header = new RecordHeader();
   const parts = new KeyValueParts();
   const fields = new RecordFields();
-  reader.scanLog({ low: revisionKey(next.main, next.sub), high: null }, (keys, keyStart, bytes, end) => {
-    const [main, sub] = [readMain(keys, keyStart), readSub(keys, keyStart)];
+  reader.scan(LOG, { low: revisionKey(next.main, next.sub), high: null }, (key, bytes) => {
+    const end = bytes.length;
+    const [main, sub] = [readMain(key, 0), readSub(key, 0)];
     const damaged = (): Error => corruption(reader, `the record at revision ${main} is malformed`);
     // An older record is a present one without its first field.
     const start = -CHECKSUM_BYTES;

@@ -74,7 +74,7 @@ export function backendContract(
         writer.write((tx) => {
           tx.remove('log', bytes('a'));
           tx.append('log', bytes('c'), bytes('333'));
-          tx.scanLog({ low: bytes('a'), high: null }, (_keys, _start, _values, size) => sizes.push(size) > 0);
+          tx.scan('log', { low: bytes('a'), high: null }, (_key, value) => sizes.push(value.length) > 0);
         });
         writer.close();
         expect(sizes).toEqual([2, 3]);
@@ -130,43 +130,28 @@ export function backendContract(
     );
 
     test(
-      'a scan of the log in place gives what the general scan gives',
+      'a scan gives values of any size whole',
       using((backend) => {
         const writer = backend.openWriter();
         const key = (at: number): Uint8Array => Buffer.from([at >> 8, at, 7]);
+        const expected: string[] = [];
+        const describe = (name: Uint8Array, value: Uint8Array): string =>
+          `${name.join()} ${value.length} ${value[0]} ${value.at(-1)}`;
         writer.write((tx) => {
           // Include values larger than the binding's shared read buffer.
           for (let at = 0; at < 600; at++) {
             const size = [3, 300, 0, 40_000, 17, 70_000, 2_000_000, 1][at % 8]!;
-            tx.append('log', key(at), new Uint8Array(at % 8 === 6 && at > 20 ? 9 : size).fill(at));
+            const value = new Uint8Array(at % 8 === 6 && at > 20 ? 9 : size).fill(at);
+            tx.append('log', key(at), value);
+            expected[at] = describe(key(at), value);
           }
         });
         writer.close();
         const reader = backend.openReader();
         const seen: string[] = [];
         const range = { low: key(3), high: key(500) };
-        reader.scan('log', range, (name, value) => {
-          seen.push(`${name.join()} ${value.length} ${value[0]} ${value.at(-1)}`);
-          return true;
-        });
-        expect(seen.length).toBe(497);
-        const inPlace: string[] = [];
-        const visit: Parameters<typeof reader.scanLog>[1] = (keys, start, values, size) => {
-          const name = keys.subarray(start, start + 3);
-          inPlace.push(
-            `${name.join()} ${size} ${size === 0 ? undefined : values[0]} ${values.subarray(0, size).at(-1)}`,
-          );
-          return inPlace.length !== 100;
-        };
-        reader.scanLog(range, visit);
-        expect(inPlace.length).toBe(100);
-        reader.scanLog({ low: key(103), high: key(500) }, visit);
-        expect(inPlace).toEqual(seen);
-        reader.scanLog({ low: key(4), high: key(4) }, visit);
-        reader.scanLog({ low: key(5), high: key(4) }, visit);
-        expect(inPlace.length).toBe(497);
-        reader.scanLog({ low: key(598), high: null }, visit);
-        expect(inPlace.length).toBe(499);
+        reader.scan('log', range, (name, value) => seen.push(describe(name, value)) > 0);
+        expect(seen).toEqual(expected.slice(3, 500));
         reader.close();
       }),
     );

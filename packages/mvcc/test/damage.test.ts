@@ -88,10 +88,10 @@ const lose = (main: number) => (transaction: BackendTransaction) =>
   transaction.remove('log', revisionKey(main, 0));
 /** A forward scan does not find this revision, and then either goes on or ends. */
 const overlook = (main: number, goesOn: boolean) => (_: unknown, reader: BackendReader) => {
-  const { scanLog } = reader;
-  reader.scanLog = (range, visit) =>
-    scanLog(range, (keys, at, ...value) =>
-      readMain(keys, at) === main ? goesOn : visit(keys, at, ...value),
+  const { scan } = reader;
+  reader.scan = (table, range, visit) =>
+    scan(table, range, (key, value) =>
+      table === 'log' && !range.reverse && readMain(key, 0) === main ? goesOn : visit(key, value),
     );
 };
 const hideTable = (hidden: string) => (_: unknown, reader: BackendReader) => {
@@ -246,9 +246,9 @@ test('a read of the past does not search for a tombstone that a compaction has r
   compact(store, 4);
   await settled((done) => store.whenCompacted(4, done));
   store.releaseMemory();
-  const scanLog = vi.spyOn(reader, 'scanLog');
+  const scan = vi.spyOn(reader, 'scan');
   expect(store.rangeSync({ ...ALL, revision: 4 }).records).toHaveLength(1);
-  expect(scanLog).not.toHaveBeenCalled();
+  expect(scan).not.toHaveBeenCalled();
 });
 
 test('a damaged length does not lead out of its record', () => {

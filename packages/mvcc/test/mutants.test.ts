@@ -16,7 +16,6 @@ function withoutRefresh(backend: Backend): Backend {
       return {
         get: (table, key) => reader.get(table, key),
         scan: (table, range, visit) => reader.scan(table, range, visit),
-        scanLog: (range, visit) => reader.scanLog(range, visit),
         rowCount: (table) => reader.rowCount(table),
         stats: () => reader.stats(),
         close: () => reader.close(),
@@ -42,7 +41,6 @@ function stateFirst(backend: Backend): Backend {
           const dry = (real: BackendTransaction): BackendTransaction => ({
             get: (table, key) => real.get(table, key),
             scan: (table, range, visit) => real.scan(table, range, visit),
-            scanLog: (range, visit) => real.scanLog(range, visit),
             append: () => {},
             remove: () => true,
             repack: () => {},

@@ -15,8 +15,8 @@ function watchReads(backend: Backend, onRead: () => void): void {
         onRead();
         return transaction.get(...row);
       },
-      scanLog: (...[range, visit]: Parameters<BackendTransaction['scanLog']>) =>
-        transaction.scanLog(range, (...row) => {
+      scan: (...[table, range, visit]: Parameters<BackendTransaction['scan']>) =>
+        transaction.scan(table, range, (...row) => {
           onRead();
           return visit(...row);
         }),

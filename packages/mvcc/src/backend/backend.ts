@@ -12,7 +12,6 @@ import type { Callback, Done, RowVisitor } from '../callbacks.ts';
 export type TableName = string;
 
 export type ScanRange = ByteRange & { readonly reverse?: boolean };
-export type LogVisitor = (keys: Uint8Array, keyStart: number, values: Uint8Array, size: number) => boolean;
 
 /** The bytes of one record of `log`: `[start, end)` of `bytes`. Valid until the next read; see `retain`. */
 export interface RecordFrame {
@@ -46,11 +45,6 @@ export interface BackendReader {
   /** Visits the range in order until `visit` returns false. Its arguments are only valid during the call. */
   scan(table: TableName, range: ScanRange, visit: RowVisitor): void;
   /**
-   * Forward scan of `log` that allocates no views, which would double the cost. The key starts at
-   * `keys[keyStart]`; the value is the first `size` of `values`.
-   */
-  scanLog(range: ByteRange, visit: LogVisitor): void;
-  /**
    * A faster way to `log`, if there is one now. It is valid until the turn ends or the reader is refreshed.
    */
   mappedLog?(): MappedLog | null;
@@ -78,8 +72,6 @@ export interface BackendStats {
 export interface BackendTransaction {
   get(table: TableName, key: Uint8Array): Uint8Array | undefined;
   scan: BackendReader['scan'];
-  /** The visitor must not use the transaction. */
-  scanLog: BackendReader['scanLog'];
   put(table: TableName, key: Uint8Array, value: Uint8Array): void;
   /** Put where `key` is known to be greater than every key of the table. */
   append(table: TableName, key: Uint8Array, value: Uint8Array): void;

@@ -5,7 +5,6 @@
 
 import { compareBytes } from '../bytes.ts';
 import type { Callback } from '../callbacks.ts';
-import { LOG } from '../format/tables.ts';
 import {
   type AdoptStep,
   type Backend,
@@ -15,8 +14,6 @@ import {
   type BackendStats,
   type BackendTransaction,
   type BackendWriter,
-  type LogVisitor,
-  type ScanRange,
   type StagingDatabase,
   type TableName,
 } from './backend.ts';
@@ -160,7 +157,6 @@ function memoryReader(contents: Contents, closed: () => void): BackendReader {
   return {
     get: (table, key) => rows(table).get(key),
     scan: (table, range, visit) => rows(table).scan(range, visit),
-    scanLog: (range, visit) => scanInPlace(rows(LOG), range, visit),
     refresh() {
       snapshot = contents.current;
     },
@@ -182,7 +178,6 @@ function memoryTransaction(base: Tables, changed: Map<TableName, MemoryTable>): 
     get: (table, key) => rows(table).get(key),
     // Scans a copy, because the visitor may change the table.
     scan: (table, range, visit) => rows(table).copy().scan(range, visit),
-    scanLog: (range, visit) => scanInPlace(rows(LOG), range, visit),
     put(table, key, value) {
       checkKey(key);
       writable(table).set(key, value);
@@ -200,10 +195,6 @@ function memoryTransaction(base: Tables, changed: Map<TableName, MemoryTable>): 
       for (let row = 0; row < moved.count; row++) writable(table).set(moved.key(row), moved.value(row));
     },
   };
-}
-
-function scanInPlace(rows: MemoryTable, range: ScanRange, visit: LogVisitor): void {
-  rows.scan(range, (key, value) => visit(key, 0, value, value.length));
 }
 
 function checkKey(key: Uint8Array): void {

@@ -85,7 +85,7 @@ export class RemovalPass {
   }
 
   /** Scans records and marks garbage. Does nothing once marking is complete. */
-  mark(transaction: Pick<BackendTransaction, 'scanLog'>, isSpent: IsSpent): void {
+  mark(transaction: Pick<BackendTransaction, 'scan'>, isSpent: IsSpent): void {
     if (this.marked) return;
     const { target } = this;
     const from = this.#next!;
@@ -93,20 +93,21 @@ export class RemovalPass {
     const header = new RecordHeader();
     const frame = new ReusableFrame();
     this.#next = null;
-    transaction.scanLog(
+    transaction.scan(
+      LOG,
       { low: revisionKey(from.main, from.sub), high: revisionKey(target + 1, 0) },
-      (keys, keyStart, values, valueBytes) => {
-        const main = readMain(keys, keyStart);
-        const sub = readSub(keys, keyStart);
+      (key, value) => {
+        const main = readMain(key, 0);
+        const sub = readSub(key, 0);
         if (isSpent(work) || this.#scanned === this.#passRecords) {
           this.#next = { main, sub };
           return false;
         }
         this.#scanned++;
-        work += 1 + extraSteps(valueBytes);
+        work += 1 + extraSteps(value.length);
         // Its pointer could name a live record.
-        if (!isIntact(frame.show(values, 0, valueBytes), main, sub, false)) throw damagedRecord({}, main);
-        readRecordHeader(values, 0, header);
+        if (!isIntact(frame.show(value, 0, value.length), main, sub, false)) throw damagedRecord({}, main);
+        readRecordHeader(value, 0, header);
         if (header.previousMain !== 0 && header.previousMain < target) {
           this.#garbage.add(header.previousMain, header.previousSub);
         }
@@ -144,9 +145,9 @@ export class RemovalPass {
   }
 
   /** Whether the record that a scan has reached is marked. Marks before it are of records that are gone. */
-  readonly #takeMark = (keys: Uint8Array, keyStart: number): boolean => {
-    const main = readMain(keys, keyStart);
-    const sub = readSub(keys, keyStart);
+  readonly #takeMark = (key: Uint8Array): boolean => {
+    const main = readMain(key, 0);
+    const sub = readSub(key, 0);
     while (!this.ended) {
       const order = this.#garbage.main(this.#removed) - main || this.#garbage.sub(this.#removed) - sub;
       if (order > 0) break;

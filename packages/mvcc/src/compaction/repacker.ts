@@ -7,6 +7,7 @@
  * as often as it loses records, at a bounded cost, and without a map of the holes.
  */
 import type { BackendTransaction } from '../backend/backend.ts';
+import { EMPTY } from '../bytes.ts';
 import { LOG } from '../format/tables.ts';
 import { RowBuffer } from './row-buffer.ts';
 
@@ -44,7 +45,7 @@ export class Repacker {
     transaction: BackendTransaction,
     low: Uint8Array,
     high: Uint8Array,
-    isGarbage: (keys: Uint8Array, keyStart: number) => boolean,
+    isGarbage: (key: Uint8Array) => boolean,
   ): { removed: number; moved: number } {
     const garbage = this.#garbage;
     const survivors = this.#survivors;
@@ -52,15 +53,15 @@ export class Repacker {
     survivors.clear();
     let scannedBytes = 0;
     let keptBytes = 0;
-    transaction.scanLog({ low, high }, (keys, keyStart, values, valueBytes) => {
-      if (isGarbage(keys, keyStart)) {
-        garbage.add(keys, keyStart, values, 0);
-        this.noteRemoved(valueBytes);
-      } else if (valueBytes <= MAX_RECORD_BYTES) {
-        survivors.add(keys, keyStart, values, valueBytes);
-        keptBytes += valueBytes;
+    transaction.scan(LOG, { low, high }, (key, value) => {
+      if (isGarbage(key)) {
+        garbage.add(key, EMPTY);
+        this.noteRemoved(value.length);
+      } else if (value.length <= MAX_RECORD_BYTES) {
+        survivors.add(key, value);
+        keptBytes += value.length;
       } else return false;
-      scannedBytes += valueBytes;
+      scannedBytes += value.length;
       return scannedBytes < this.#windowBytes;
     });
     for (let row = 0; row < garbage.count; row++) transaction.remove(LOG, garbage.key(row));

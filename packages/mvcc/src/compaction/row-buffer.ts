@@ -17,13 +17,12 @@ export class RowBuffer implements RowList {
     this.count = 0;
   }
 
-  /** Takes the arguments of a `LogVisitor`. */
-  add(keys: Uint8Array, keyStart: number, values: Uint8Array, valueBytes: number): void {
+  add(key: Uint8Array, value: Uint8Array): void {
     const start = this.#starts[this.count]!;
-    const end = start + REVISION_KEY_BYTES + valueBytes;
+    const end = start + REVISION_KEY_BYTES + value.length;
     if (end > this.#bytes.length) this.#bytes = grown(this.#bytes, 2 * end);
-    copyInto(this.#bytes, start, keys, keyStart, keyStart + REVISION_KEY_BYTES);
-    copyInto(this.#bytes, start + REVISION_KEY_BYTES, values, 0, valueBytes);
+    this.#bytes.set(key, start);
+    this.#bytes.set(value, start + REVISION_KEY_BYTES);
     this.#starts[++this.count] = end;
   }
 

@@ -66,9 +66,9 @@ function scanFrom(reader: BackendReader, main: number, sub: number, visit: Recor
     return;
   }
   const frame = new ReusableFrame();
-  reader.scanLog({ low: revisionKey(main, sub), high: null }, (keys, keyStart, values, valueBytes) => {
-    return visit(readMain(keys, keyStart), readSub(keys, keyStart), frame.show(values, 0, valueBytes));
-  });
+  reader.scan(LOG, { low: revisionKey(main, sub), high: null }, (key, value) =>
+    visit(readMain(key, 0), readSub(key, 0), frame.show(value, 0, value.length)),
+  );
 }
 
 /** Confirms from the other side that `[low, high)` has no record. */

@@ -1,12 +1,14 @@
 /** Gets and scans on one table, in a read snapshot or in the current write transaction. */
 
 import type { Database, Transaction } from 'lmdb';
-import { type ByteRange, copyInto, isEmptyRange } from '../../bytes.ts';
+import { copyInto, isEmptyRange } from '../../bytes.ts';
 import type { RowVisitor } from '../../callbacks.ts';
 import { LOG } from '../../format/tables.ts';
-import type { ScanRange } from '../backend.ts';
+import type { ScanRange, TableName } from '../backend.ts';
+import type { PageLoader } from './page-loader.ts';
 
 export type Table = Database<Uint8Array, Uint8Array>;
+export type Tables = Record<TableName, Table>;
 
 /** The key of LMDB's description of `log` in the list of tables. Names are stored with their terminator. */
 export const LOG_TABLE_KEY = new TextEncoder().encode(`${LOG}\0`);
@@ -42,24 +44,26 @@ export function getFrom(
   return new Uint8Array(bytes.buffer as ArrayBuffer, bytes.byteOffset, fast.lastSize);
 }
 
-export function bounds(range: ByteRange): Record<'start' | 'end', Uint8Array | undefined> {
-  return { start: range.low.length === 0 ? undefined : range.low, end: range.high ?? undefined };
-}
-
 export function scanOf(
-  database: Table,
+  tables: Tables,
+  table: TableName,
   range: ScanRange,
   visit: RowVisitor,
+  loader: PageLoader | null,
   snapshot?: ReadTransaction,
 ): void {
   if (isEmptyRange(range.low, range.high)) return;
-  const { start, end } = bounds(range);
+  const database = tables[table]!;
+  const start = range.low.length === 0 ? undefined : range.low;
+  const end = range.high ?? undefined;
   const options =
     range.reverse === true
       ? { ...snapshot, reverse: true, start: end, end: start, exclusiveStart: true, inclusiveEnd: true }
       : { ...snapshot, start, end };
+  const passed = range.reverse === true ? null : loader?.beginScan(table, range.low);
   for (const { key, value } of database.getRange(options as Parameters<typeof database.getRange>[0])) {
     if (!visit(key, value)) return;
+    passed?.(key);
   }
 }
 

@@ -1,10 +1,9 @@
 /** Opens a file with all tables, ready to be read and written as bytes. */
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { type Database, open, type RootDatabase } from 'lmdb';
-import { LOG, TABLE_NAMES } from '../../format/tables.ts';
-import type { TableName } from '../backend.ts';
-import { type Table, writeBytes } from './access.ts';
+import { open, type RootDatabase } from 'lmdb';
+import { TABLE_NAMES } from '../../format/tables.ts';
+import { type Tables, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
 import { explainShortWrite, openError } from './errors.ts';
 import { discardFiles, pathExists, syncPath } from './folder.ts';
@@ -13,7 +12,6 @@ import { reserveLockFile } from './lock-file.ts';
 import { PAGE_BYTES } from './pages.ts';
 import { unregister } from './registry.ts';
 import { checkShared } from './sharing.ts';
-import { KEY_IN_PLACE, VALUE_IN_PLACE } from './unsafe/log-scan.ts';
 
 /** Scans return views into the buffers that lmdb-js reuses: copying would cost more than the scan. */
 const KEY_VIEWS = {
@@ -28,14 +26,10 @@ const VALUE_VIEWS = {
     new Uint8Array(bytes.buffer, bytes.byteOffset, size),
 };
 
-export type Tables = Record<TableName, Table>;
-
 export interface LmdbFile {
   readonly path: string;
   readonly root: RootDatabase<Uint8Array, Uint8Array>;
   readonly tables: Tables;
-  /** A second handle to `log`, with the decoders of `scanLog`. */
-  readonly log: Database<null, number>;
   readonly hasShortFreeList: boolean;
 }
 
@@ -71,13 +65,11 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     for (const name of TABLE_NAMES) {
       tables[name] = root.openDB({ name, keyEncoder: KEY_VIEWS, encoder: VALUE_VIEWS } as never);
     }
-    const log = root.openDB({ name: LOG, keyEncoder: KEY_IN_PLACE, encoder: VALUE_IN_PLACE } as never);
     if (!exists) syncPath(dirname(path));
     return {
       path,
       root,
       tables,
-      log: log as unknown as Database<null, number>,
       hasShortFreeList: shortList !== null,
     };
   } catch (error) {

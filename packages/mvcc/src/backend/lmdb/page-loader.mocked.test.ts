@@ -76,7 +76,7 @@ test('a scan finds each row loaded, and a short one loads few', () => {
     const missed: number[] = [];
     let row = from;
     const { length } = readBy(() =>
-      reader.scanLog({ low: keyOf(from), high: null }, () => {
+      reader.scan('log', { low: keyOf(from), high: null }, () => {
         if (!reads.slice(-200).some((read) => read.includes(valueAt(row)))) missed.push(row);
         return ++row < from + count;
       }),

@@ -25,13 +25,11 @@ test.each([
   const fail = (): never => {
     throw new Error(thrown);
   };
-  for (const table of [file.tables.log!, file.log])
-    Object.assign(table, { getRange: fail, getBinaryFast: fail });
+  Object.assign(file.tables.log!, { getRange: fail, getBinaryFast: fail });
   reader.onCorruption = vi.fn();
   const all = { low: EMPTY, high: null };
   expect(() => reader.get('log', Uint8Array.of(1))).toThrow(message);
   expect(() => reader.scan('log', all, () => true)).toThrow(message);
-  expect(() => reader.scanLog(all, () => true)).toThrow(message);
   expect(reader.onCorruption).toHaveBeenCalledTimes(reports);
   // The same goes for a write, and for reads in the transaction that is left.
   expect(backendError(new Error(message)).code === 'CORRUPTED').toBe(reports > 0);

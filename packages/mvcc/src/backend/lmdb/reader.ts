@@ -19,7 +19,6 @@ import { isDamage } from './errors.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
 import type { FileMap } from './unsafe/file-map.ts';
-import { scanLog } from './unsafe/log-scan.ts';
 import { LogTree } from './unsafe/log-tree.ts';
 import { checkValueBuffer, expireValueBufferCheck } from './value-buffer.ts';
 
@@ -133,15 +132,7 @@ export class LmdbReader implements BackendReader {
 
   scan: BackendReader['scan'] = (table, range, visit) => {
     try {
-      scanOf(this.#opened.tables[table]!, range, visit, this.#snapshot('binding'));
-    } catch (error) {
-      throw this.#reported(error);
-    }
-  };
-
-  scanLog: BackendReader['scanLog'] = (range, visit) => {
-    try {
-      scanLog(this.#opened.log, range, visit, this.#loader, this.#snapshot('binding'));
+      scanOf(this.#opened.tables, table, range, visit, this.#loader, this.#snapshot('binding'));
     } catch (error) {
       throw this.#reported(error);
     }

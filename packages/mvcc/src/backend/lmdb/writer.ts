@@ -6,22 +6,20 @@ import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
 import { repack } from './repack.ts';
 import { noteFailedWrite } from './uncommitted-pages.ts';
-import { scanLog } from './unsafe/log-scan.ts';
 
 export function lmdbWriter(
   file: LmdbFile,
   directory: string,
   loader: PageLoader | null = null,
 ): BackendWriter {
-  const { root, tables, log } = file;
+  const { root, tables } = file;
   const committer = new Committer(file);
   const transaction: BackendTransaction = {
     get(table, key) {
       loader?.load(table, key);
       return getFrom(tables[table]!, key);
     },
-    scan: (table, range, visit) => scanOf(tables[table]!, range, visit),
-    scanLog: (range, visit) => scanLog(log, range, visit, loader),
+    scan: (table, range, visit) => scanOf(tables, table, range, visit, loader),
     put: (table, key, value) => void tables[table]!.putSync(key, value),
     append: (table, key, value) => {
       if (appendTo(tables[table]!, key, value)) return;
