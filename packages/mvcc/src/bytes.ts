@@ -34,30 +34,11 @@ export function commonPrefixLength(a: Uint8Array, b: Uint8Array, maxLength = a.l
   return matchLength(a, 0, b, 0, Math.min(a.length, b.length, maxLength));
 }
 
-/** A call into Node takes as long as a loop over about this many bytes. */
-const BYTES_PER_CALL = 128;
-/** From this length on, native calls compare and hash keys faster than a loop. */
-export const LONG_KEY_BYTES = 4 * BYTES_PER_CALL;
-
 /** How many bytes agree from `a[atA]` and `b[atB]` on, up to `max`. Both must have that many. */
 export function matchLength(a: Uint8Array, atA: number, b: Uint8Array, atB: number, max: number): number {
-  let length = max < LONG_KEY_BYTES ? 0 : roughMatchLength(a, atA, b, atB, max);
+  let length = 0;
   while (length < max && a[atA + length] === b[atB + length]) length++;
   return length;
-}
-
-/** A little less than `matchLength`. Node does not tell where two stretches differ, so this bisects. */
-function roughMatchLength(a: Uint8Array, atA: number, b: Uint8Array, atB: number, max: number): number {
-  // Most long keys differ early.
-  let low = matchLength(a, atA, b, atB, BYTES_PER_CALL);
-  let high = low < BYTES_PER_CALL ? low : max;
-  while (high - low > BYTES_PER_CALL) {
-    const middle = (low + high) >>> 1;
-    const order = Buffer.prototype.compare.call(a, b, atB + low, atB + middle, atA + low, atA + middle);
-    if (order === 0) low = middle;
-    else high = middle;
-  }
-  return low;
 }
 
 /** The smallest byte string greater than `key`. */

@@ -20,7 +20,6 @@ import { HistoryFoldRead } from './read/history-fold.ts';
 import type { HistoryPin, HistoryRead } from './read/history-pins.ts';
 import { KeyHistoryRead } from './read/key-history.ts';
 import { PageRead } from './read/page-read.ts';
-import { skipQuiet } from './read/quiet-scan.ts';
 import { readEventsOf } from './read/range-events.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
 import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
@@ -412,18 +411,9 @@ export class MvccStore implements Store {
     unfinished?: UnfinishedRevision,
   ): { batches: readonly EventBatch[]; next: number } {
     this.#checkOpen();
-    return readEvents(this.#view, from, maxBytes, this.#beginSlice(), unfinished);
-  }
-
-  skipQuiet(ranges: readonly KeyRange[], from: number): number {
-    this.#checkOpen();
-    return skipQuiet(this.#view, ranges, from, this.#beginSlice());
-  }
-
-  /** @returns tells whether the slice is over */
-  #beginSlice(): () => boolean {
-    const deadlineMs = this.#options.monotonicMs() + allowedMs(this.#options, this.limits.sliceMs);
-    return () => this.#options.monotonicMs() >= deadlineMs;
+    const { monotonicMs } = this.#options;
+    const deadlineMs = monotonicMs() + allowedMs(this.#options, this.limits.sliceMs);
+    return readEvents(this.#view, from, maxBytes, () => monotonicMs() >= deadlineMs, unfinished);
   }
 
   readEventsOf(ranges: Iterable<KeyRange>, from: number, maxCost: number): readonly EventBatch[] | null {

@@ -469,13 +469,6 @@ export interface Store {
    * @throws CompactedError unless `from` is above the compact revision
    */
   readEventsOf(ranges: Iterable<KeyRange>, from: number, maxCost: number): readonly EventBatch[] | null;
-  /**
-   * Scans for one slice, several times as fast as `readEvents`, and stops at the first event of these few
-   * keys.
-   * @returns a revision, at least `from`, before which they have had no event since `from`
-   * @throws CompactedError when `from` is below the compact revision
-   */
-  skipQuiet(ranges: readonly KeyRange[], from: number): number;
 
   /** Reads a committed row of a meta table. */
   getMeta(table: string, key: Uint8Array): Uint8Array | null;

@@ -9,7 +9,7 @@
  *
  * A search bisects the restarts and walks on from there.
  */
-import { copyInto, EMPTY, grown, LONG_KEY_BYTES, matchLength } from '../bytes.ts';
+import { copyInto, EMPTY, grown, matchLength } from '../bytes.ts';
 import { writeUint32 } from '../format/revision.ts';
 import { readVarint, varintEnd, writeVarint } from '../format/varint.ts';
 
@@ -68,9 +68,8 @@ export class Entry {
   /** Length of the prefix that both keys have in common, known to be at least `from`. */
   sharedWith(other: Entry, from = 0): number {
     const shorter = Math.min(this.keyLength, other.keyLength);
-    const wordsEnd = shorter - from < LONG_KEY_BYTES ? shorter : from;
     let at = from;
-    while (at + 4 <= wordsEnd && this.#words.getInt32(at, true) === other.#words.getInt32(at, true)) at += 4;
+    while (at + 4 <= shorter && this.#words.getInt32(at, true) === other.#words.getInt32(at, true)) at += 4;
     return at + matchLength(this.key, at, other.key, at, shorter - at);
   }
 

@@ -125,7 +125,8 @@ export class HeadLayer {
     if (!this.#isUnsorted) return this.#order;
     // Anew, because an earlier read may have run out of memory halfway through.
     this.#order = this.#emptyOrder();
-    this.#order.build(this.#keys.count);
+    for (let entry = 0; entry < this.count; entry++) this.#order.insert(entry, this.key(entry));
+    this.#order.recount();
     this.#isUnsorted = false;
     return this.#order;
   }

@@ -4,8 +4,7 @@
  * To resist hash flooding, a lookup gives up after `MAX_PROBES` and returns `UNKNOWN`. The caller then uses
  * binary search, so the worst case is logarithmic.
  */
-import { copyInto, freeBuffer, LONG_KEY_BYTES, matchLength, regrown } from '../bytes.ts';
-import { crcOver } from '../format/crc.ts';
+import { copyInto, freeBuffer, matchLength, regrown } from '../bytes.ts';
 import { consume } from '../prefetch.ts';
 
 const CHUNK_BYTES = 64 << 10;
@@ -190,7 +189,6 @@ export class KeyArena {
     const startA = rows[one * ROW + START]!;
     const startB = rows[other * ROW + START]!;
     const shorter = Math.min(rows[one * ROW + LENGTH]!, rows[other * ROW + LENGTH]!);
-    if (shorter >= LONG_KEY_BYTES) return this.commonPrefix(one, this.key(other), 0, shorter);
     let at = 0;
     while (at + 4 <= shorter && a.getInt32(startA + at, true) === b.getInt32(startB + at, true)) at += 4;
     return at;
@@ -205,17 +203,6 @@ export class KeyArena {
       start + this.#rows[entry * ROW + LENGTH]!,
       from,
     );
-  }
-
-  /** Three bytes starting at `from`, as 9-bit digits: the byte plus one, or 0 past the end of the key. */
-  digits(entry: number, from: number): number {
-    const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
-    const start = this.#rows[entry * ROW + START]!;
-    const end = start + this.#rows[entry * ROW + LENGTH]!;
-    const at = start + from;
-    if (end - at >= 3) return ((chunk[at]! + 1) << 18) | ((chunk[at + 1]! + 1) << 9) | (chunk[at + 2]! + 1);
-    if (at >= end) return 0;
-    return ((chunk[at]! + 1) << 18) | (end - at === 2 ? (chunk[at + 1]! + 1) << 9 : 0);
   }
 
   /** Preallocates `count` keys. Untouched pages use no physical memory. */
@@ -269,7 +256,7 @@ export function keyWord(bytes: Uint8Array, start: number, end: number, from: num
 
 /** The hash is never stored, so it may change between releases. */
 export function hashKey(source: Uint8Array, start: number, end: number): number {
-  let hash = end - start < LONG_KEY_BYTES ? mix(source, start, end) : crcOver(0, source.subarray(start, end));
+  let hash = mix(source, start, end);
   hash ^= hash >>> 15;
   hash = Math.imul(hash, 0x85ebca6b);
   hash ^= hash >>> 13;

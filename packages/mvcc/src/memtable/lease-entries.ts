@@ -1,6 +1,5 @@
 /** The entries of a layer by lease. An entry stays listed under a former lease until a scan passes it. */
 import type { KeyArena } from './key-arena.ts';
-import { radixSort } from './radix-sort.ts';
 
 /** Fewer entries are sorted anew each time, since there may be very many such leases. */
 const MIN_KEPT_SORTED = 16;
@@ -79,11 +78,7 @@ export class LeaseEntries {
   }
 
   #sort(label: Label, listed: ReadonlySet<number>): number[] {
-    const unsorted = [...listed];
-    if (unsorted.length < 2) return unsorted;
-    const entries = new Int32Array(unsorted);
-    radixSort(this.#keys, entries);
-    const sorted = [...entries];
+    const sorted = [...listed].sort((one, other) => this.#keys.compare(one, this.#keys.key(other)));
     if (sorted.length >= MIN_KEPT_SORTED) this.#sorted.set(label, sorted);
     return sorted;
   }

@@ -21,7 +21,7 @@ export function sortKeys(keys: KeyArena, entries: Int32Array, count: number, fro
 }
 
 /** Length of the prefix common to the keys of `entries[start, end)`, known to be at least `from`. */
-export function commonPrefix(keys: KeyArena, entries: Int32Array, start: number, end: number, from: number) {
+function commonPrefix(keys: KeyArena, entries: Int32Array, start: number, end: number, from: number) {
   const first = keys.key(entries[start]!);
   let common = first.length;
   for (let i = start + 1; i < end && common > from; i++)

@@ -11,7 +11,6 @@
 import { EMPTY } from '../bytes.ts';
 import { lastIndexWhere } from '../collections/bisect.ts';
 import type { KeyArena } from './key-arena.ts';
-import { radixSort } from './radix-sort.ts';
 import { Separators } from './separators.ts';
 import { MAX_SORTED, sortKeys } from './sort-keys.ts';
 
@@ -20,8 +19,6 @@ const LEAF_ENTRIES = MAX_SORTED;
 const SHORT_TAIL = 32;
 /** Size and alignment of the part of a leaf that `around` returns. */
 const NEIGHBOURS = 128;
-/** Bulk loading leaves room for later inserts. */
-const BUILT_ENTRIES = 384;
 
 interface Leaf {
   readonly entries: Int32Array;
@@ -46,23 +43,7 @@ export class SortedEntries {
     this.#deltaOf = deltaOf;
   }
 
-  /** Bulk loads entries 0 to `count - 1` into an empty tree. */
-  build(count: number): void {
-    const entries = new Int32Array(count);
-    for (let entry = 0; entry < count; entry++) entries[entry] = entry;
-    radixSort(this.#keys, entries);
-    for (let from = 0; from < count; from += BUILT_ENTRIES) {
-      const leaf = from === 0 ? this.#leaves[0]! : emptyLeaf();
-      leaf.entries.set(entries.subarray(from, from + BUILT_ENTRIES));
-      leaf.count = leaf.sorted = Math.min(BUILT_ENTRIES, count - from);
-      leaf.delta = this.#sumOf(leaf, 0, leaf.count);
-      if (from === 0) continue;
-      this.#separators.insert(this.#leaves.length - 1, entries[from]!);
-      this.#leaves.push(leaf);
-    }
-  }
-
-  /** Adds `entry` with key `key`, which is not here yet and whose delta is 0. */
+  /** Adds `entry` with key `key`, which is not here yet. Unless its delta is 0, `recount` must follow. */
   insert(entry: number, key: Uint8Array): void {
     const leafIndex = this.#separators.leafOf(key);
     const leaf = this.#leaves[leafIndex]!;

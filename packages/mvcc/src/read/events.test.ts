@@ -31,26 +31,6 @@ test('quiet keys cost a search by their length', () => {
   expect([search('a', 'b'), search('b', 'c')]).toEqual([[], null]);
 });
 
-test('skipping stops at the first revision with an event in the ranges, or when its slice is over', () => {
-  const harness = new Harness({ ...TINY, flushBytes: 1 << 20, headLagRecords: 1_000 });
-  const { store } = harness;
-  put(store, { a: '', c: '' });
-  put(store, { a: '', b1: '' });
-  put(store, { a: 'v'.repeat(200_000) });
-  put(store, { c: '' });
-  const prefix = { key: Buffer.from('b'), end: Buffer.from('c') };
-  expect(store.skipQuiet([prefix], 2)).toBe(3);
-  expect(store.skipQuiet([prefix], 5)).toBe(6);
-  expect(store.skipQuiet([prefix, { key: Buffer.from('c'), end: null }], 5)).toBe(5);
-  const walk = Records.prototype.walk;
-  const slow = vi.spyOn(Records.prototype, 'walk').mockImplementation(function (this: Records, ...given) {
-    harness.nowMs += 1_000;
-    walk.apply(this, given);
-  });
-  onTestFinished(() => slow.mockRestore());
-  expect(store.skipQuiet([prefix], 4)).toBe(4);
-});
-
 test('a revision larger than one read is given whole by a later one', () => {
   const { store } = new Harness();
   put(store, { first: '' });

@@ -1,13 +1,12 @@
 /**
  * Page counts at a fixed revision are derived from the previous page, never from a state that did not exist.
  */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
 import type { Callback } from '../callbacks.ts';
 import { type MvccStore, openStore } from '../store.ts';
 import type { RangePage, RangeResult } from '../types.ts';
 import { PageCounts } from './page-counts.ts';
-import { ReadView } from './view.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
@@ -141,53 +140,6 @@ test('a count of the recent past takes back the changes since, instead of visiti
   expect([result.count, turnCount]).toEqual([4_000, 0]);
 });
 
-test('a count of keys that were created again since reads the log once, instead of the history of each key', () => {
-  const keys = numberedKeys(4_000);
-  const { store, turns } = storeOfKeys(...keys.slice(100));
-  const { revision } = store;
-  for (let at = 100; at < 4_000; at += 100) remove(store, keys[at]!, keys[at + 100] ?? 'l');
-  for (let at = 0; at < 3_500; at += 100) put(store, ...keys.slice(at, at + 100));
-  using visits = vi.spyOn(ReadView.prototype, 'existsAt');
-  const { result } = inTurns<RangeResult>(turns, (done) =>
-    store.range({ key: bytes('k000200'), end: bytes('l'), revision, limit: 0, countOnly: true }, done),
-  );
-  expect(result.count).toBe(3_800);
-  expect(visits.mock.calls.length).toBeLessThan(400);
-});
-
-test('a count of the past reads none of the updates that follow the last creation or deletion', () => {
-  const keys = numberedKeys(4_000);
-  const { store, turns } = storeOfKeys(...keys);
-  const counts = new Map([[store.revision, 4_000]]);
-  const updateAndCount = (): void => {
-    put(store, ...keys.slice(1));
-    // Another range each time, so that no earlier count helps.
-    for (const [revision, count] of counts) {
-      const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
-        store.range(
-          {
-            key: bytes('k'),
-            end: bytes(`l${store.revision}-${revision}`),
-            revision,
-            limit: 0,
-            countOnly: true,
-          },
-          done,
-        ),
-      );
-      expect([result.count, turnCount === 0]).toEqual([count, revision >= store.revision - 2]);
-    }
-  };
-  put(store, 'k-new');
-  counts.set(store.revision, 4_001);
-  updateAndCount();
-  const transaction = store.begin(store.appliedIndex + 1, 1);
-  transaction.deleteRange({ key: bytes(keys[0]!), end: null });
-  transaction.commit();
-  counts.set(store.revision - 1, 4_001).set(store.revision, 4_000);
-  updateAndCount();
-});
-
 test('the last keys of a list are counted themselves, however early a page was read before', () => {
   const keys = numberedKeys(4_000);
   const { store, turns } = storeOfKeys(...keys);
@@ -246,35 +198,6 @@ test('a count serves only lists with the same end, and many short ones push it o
   expect(ends.map((end) => counts.find(1, bytes('l'), end)?.left)).toEqual([0, 1, 2]);
   for (let page = 0; page < 1_000; page++) counts.remember(2, bytes('k'), null, 1);
   expect(counts.find(1, bytes('l'), null)).toBeNull();
-});
-
-test('a count gives up on the log as soon as its first transactions show that it is too long', () => {
-  const { store, turns, revision } = overwrittenKeys(8_000);
-  const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
-    store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 0, countOnly: true }, done),
-  );
-  expect(result.count).toBe(8_000);
-  // The keys take 16 turns, and the whole budget for the log would take 63.
-  expect(turnCount).toBeLessThan(30);
-});
-
-test('a count of the past follows from that of a nearby revision, however much has changed since', () => {
-  const keys = numberedKeys(3_000);
-  const { store, turns } = storeOfKeys(...keys);
-  const first = store.revision;
-  put(store, 'l');
-  put(store, 'm', 'z');
-  for (let round = 0; round < 3; round++) {
-    remove(store, 'k', 'z');
-    put(store, ...keys);
-  }
-  const countAt = (revision: number) =>
-    inTurns<RangeResult>(turns, (done) =>
-      store.range({ key: bytes('k'), end: bytes('z'), revision, limit: 0, countOnly: true }, done),
-    );
-  const counts = [1, 1, 0, 2].map((later) => countAt(first + later));
-  expect(counts.map(({ result }) => result.count)).toEqual([3_001, 3_001, 3_000, 3_002]);
-  expect(counts.map(({ turnCount }) => turnCount > 1)).toEqual([true, false, false, false]);
 });
 
 test('counts of the past are exact in any order, also while compactions overtake them', () => {

@@ -1,9 +1,8 @@
 /**
  * Remembers how many keys remain after a page, so that a paginated list at a fixed revision counts only once.
- * It also keeps the counts of whole ranges in the past, from which those of nearby revisions follow cheaply.
  * Entries are never invalidated, so they may only be made for committed revisions.
  */
-import { type ByteRange, compareBytes, copyBytes, equalBytes, successor } from '../bytes.ts';
+import { compareBytes, copyBytes, equalBytes, successor } from '../bytes.ts';
 
 const MAX_PAGES = 512;
 /** Bounds come from clients, so limit the memory that they can occupy. */
@@ -15,13 +14,8 @@ export interface Remainder {
   readonly left: number;
 }
 
-/** The number of keys that a range had at `revision`. */
-export interface KnownCount {
+interface Page extends Remainder {
   readonly revision: number;
-  readonly left: number;
-}
-
-interface Page extends Remainder, KnownCount {
   readonly high: Uint8Array | null;
 }
 
@@ -45,28 +39,8 @@ export class PageCounts {
     return nearest;
   }
 
-  /** The count of exactly this range that is nearest to `revision`, among those from `oldest` on. */
-  nearest(revision: number, { low, high }: ByteRange, oldest: number): KnownCount | null {
-    let nearest: Page | null = null;
-    for (const page of this.#pages) {
-      if (page.revision < oldest || !equalBytes(page.low, low) || !endsAt(page, high)) continue;
-      if (nearest === null || Math.abs(page.revision - revision) < Math.abs(nearest.revision - revision))
-        nearest = page;
-    }
-    return nearest;
-  }
-
-  rememberWhole(revision: number, range: ByteRange, count: number): void {
-    if (this.nearest(revision, range, revision)?.revision !== revision)
-      this.#add(revision, copyBytes(range.low), range.high, count);
-  }
-
   remember(revision: number, lastKey: Uint8Array, high: Uint8Array | null, left: number): void {
-    this.#add(revision, successor(lastKey), high, left);
-  }
-
-  #add(revision: number, low: Uint8Array, high: Uint8Array | null, left: number): void {
-    const page = { revision, low, high: high === null ? null : copyBytes(high), left };
+    const page = { revision, low: successor(lastKey), high: high === null ? null : copyBytes(high), left };
     this.#pages.push(page);
     this.#bytes += bytesOf(page);
     while (this.#pages.length > MAX_PAGES || this.#bytes > MAX_BYTES)

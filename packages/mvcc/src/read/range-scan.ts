@@ -1,6 +1,6 @@
 /** The state and the loop shared by `RangeRead`, `RankedRead`, `SelectionRead` and `PageRead`. */
 import { SMALL_BYTES } from '@quorate/runtime';
-import { type ByteRange, isEmptyRange, successor } from '../bytes.ts';
+import { isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
 import type { Steps } from '../steps.ts';
@@ -52,8 +52,6 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   protected at: Uint8Array | null;
   /** Runs before the scan, and gives `knownCount`. */
   #pastCount: PastCount | null = null;
-  /** Whether it is a count of the past that no earlier page has helped with. */
-  #isCountWorthKeeping = false;
   /** Completes the result. Records stay in the log while the revision is pinned. */
   protected afterScan: Steps<void> | null = null;
   protected scannedBytes = 0;
@@ -114,10 +112,7 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
       if (done) this.afterScan = null;
       else if (clockMs() >= deadlineMs) return null;
     }
-    const count = this.knownCount === -1 ? this.counted : this.knownCount;
-    // A revision before `now` is committed, even if this read is part of a transaction.
-    if (this.#isCountWorthKeeping) this.view.pages.rememberWhole(this.revision, this.#range, count);
-    return this.result(count);
+    return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
   }
 
   /** Assumes that the keys to come are like those so far. */
@@ -157,12 +152,7 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** Tries to spare a read of the past the keys beyond its limit. */
   protected countFrom(earlier: Remainder | null): void {
     if (this.limit === Number.MAX_SAFE_INTEGER) return;
-    this.#pastCount = countPast(this.view, this.#range, this.revision, earlier);
-    this.#isCountWorthKeeping = earlier === null;
-  }
-
-  get #range(): ByteRange {
-    return { low: this.low, high: this.high };
+    this.#pastCount = countPast(this.view, { low: this.low, high: this.high }, this.revision, earlier);
   }
 
   /** Takes and counts one batch of `[at, high)`. Returns the key to resume from, or null at `high`. */

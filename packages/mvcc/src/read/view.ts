@@ -38,8 +38,6 @@ export class ReadView {
   gaps: RevisionGaps;
   /** No key has been deleted after this revision. */
   deleteRevision: number;
-  /** No key has been created after this one. */
-  createRevision: number;
   readonly rangeCache: RangeCache;
 
   constructor(reader: BackendReader, limits: StoreLimits) {
@@ -49,7 +47,7 @@ export class ReadView {
     this.meta = new MetaLayers(reader);
     this.gaps = this.readGaps();
     this.records = new Records(reader, revision);
-    this.revision = this.deleteRevision = this.createRevision = revision;
+    this.revision = this.deleteRevision = revision;
     this.compactRevision = this.records.compactRevision = compactRevision;
     this.rangeCache = new RangeCache(limits.rangeCacheBytes, limits.encodedRangeKeys, revision);
   }

@@ -136,9 +136,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     this.#append(key, entry, before, fields);
     this.puts++;
     this.putBytes += key.length + value.length;
-    if (alive) return;
-    this.createdKeys++;
-    this.#view.createRevision = this.revision;
+    if (!alive) this.createdKeys++;
   }
 
   deleteRange(range: KeyRange, deleted?: KeyRecord[]): number {

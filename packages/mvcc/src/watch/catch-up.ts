@@ -7,7 +7,6 @@
  * turn can span several slices, so that the number of responses does not depend on read speed.
  *
  * A replay whose keys have changed little asks the index for just their events, which takes it to the end.
- * If they are too many for that, it at least passes quickly over the revisions that leave them alone.
  *
  * When a replay reaches the live cursor, its watches move to the live set in batches. No event is skipped,
  * because a watch moves with the replay's cursor as its position, and the live cursor is not past that.
@@ -34,8 +33,6 @@ const MOVES_PER_SLICE = 2_000;
 const MIN_PARKED_TOGETHER = 64;
 /** For one search of the index (see `Store.readEventsOf`): a few milliseconds. */
 const MAX_SEARCH_COST = 8_192;
-/** With more, comparing each key with all of them would cost as much as matching it. */
-const MAX_SKIPPING_RANGES = 4;
 /** The size of a round while memory is short. */
 const SMALL_ROUND_BYTES = 128 << 10;
 
@@ -254,7 +251,8 @@ export class CatchUp {
     }
     const found = pending.unmatched === null ? this.#search(replay) : null;
     const maxBytes = Math.min(sliceBytes, round.maxEventBytes);
-    const { batches, next } = pending.unmatched ?? found ?? this.#scan(replay, maxBytes, deadlineMs);
+    const { batches, next } =
+      pending.unmatched ?? found ?? source.readEvents(replay.cursor, maxBytes, replay.unfinished);
     let used = 0;
     // Whether the round is full depends on the previous records, so they are read before each revision.
     while (used < batches.length) {
@@ -276,19 +274,6 @@ export class CatchUp {
     pending.slices += sliceMs > 0 ? allowedMs(runtime, sliceMs) / sliceMs : 1;
     pending.complete =
       round.isEmpty || round.isFull || pending.slices >= MAX_ROUND_SLICES || replay.cursor > source.revision;
-  }
-
-  /** Moves the cursor over revisions that concern none of the watches, and reads on from there. */
-  #scan(replay: Replay, maxBytes: number, deadlineMs: number): Read {
-    const { source, runtime } = this.#options;
-    const { cursor, matcher, unfinished } = replay;
-    if (unfinished.events.length === 0 && matcher.rangeCount <= MAX_SKIPPING_RANGES) {
-      const next = source.skipQuiet([...matcher.ranges()], cursor);
-      this.#pace.addScanned(next - cursor);
-      replay.advanceTo(next);
-      if (next > cursor && runtime.monotonicMs() >= deadlineMs) return { batches: [], next };
-    }
-    return source.readEvents(replay.cursor, maxBytes, unfinished);
   }
 
   /** The rest of the history of the replay's keys, if the index finds it sooner than a scan would. */

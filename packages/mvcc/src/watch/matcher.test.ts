@@ -70,7 +70,6 @@ describe('matcher', () => {
       compactRevision: -1,
       readEvents: () => ({ batches: [], next: 2 }),
       readEventsOf: () => null,
-      skipQuiet: (_, from) => from,
       getBefore: () => null,
     },
     { monotonicMs: () => 0, setTimer: () => ({ cancel() {} }), afterPoll() {}, randomInt: () => 0 },

@@ -69,11 +69,6 @@ export class Matcher {
     this.#tree.stab(key, hits);
   }
 
-  /** How many `ranges` there are. */
-  get rangeCount(): number {
-    return this.#singles.size + this.#ranges.size;
-  }
-
   /** The distinct keys and ranges that are watched. */
   *ranges(): Iterable<KeyRange> {
     for (const { low } of this.#singles.values()) yield { key: fromLatin1(low), end: null };

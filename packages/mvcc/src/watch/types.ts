@@ -5,7 +5,7 @@ import type { Store } from '../types.ts';
 /** The part of a store that watches read. */
 export type WatchSource = Pick<
   Store,
-  'revision' | 'compactRevision' | 'readEvents' | 'readEventsOf' | 'skipQuiet' | 'getBefore'
+  'revision' | 'compactRevision' | 'readEvents' | 'readEventsOf' | 'getBefore'
 >;
 
 /** Clock, scheduling and randomness. The server's `Env` implements this. */

@@ -340,7 +340,6 @@ export class Events extends Step {
     const from = revisionOf(harness, this.back);
     if (from < harness.model.compactRevision) {
       expect(() => harness.store.readEvents(from, this.maxBytes)).toThrow('compacted');
-      expect(() => harness.store.skipQuiet([], from)).toThrow('compacted');
       return;
     }
     const seen: string[] = [];
@@ -388,8 +387,6 @@ export class EventsOf extends Step {
     const wanted = harness.model
       .events(from)
       .filter(({ key }) => this.ranges.some((range) => inRange(key, ...range)));
-    const firstChange = wanted[0]?.main ?? Math.max(from, harness.store.revision + 1);
-    expect(harness.store.skipQuiet(ranges, from)).toBeLessThanOrEqual(firstChange);
     const batches = read();
     if (batches === null && Number.isFinite(this.maxCost)) return;
     expect(batches!.map(({ revision, events }) => [revision, events.map(describeEvent)])).toEqual(

@@ -113,11 +113,6 @@ export class ModelStore implements WatchedStore {
     return found.length <= this.maxSearchedRevisions ? found : null;
   }
 
-  /** Skips nothing, so that tests can count the reads. `RealStore` does. */
-  skipQuiet(_ranges: readonly KeyRange[], from: number): number {
-    return from;
-  }
-
   getBefore({ key, modRevision }: KeyRecord): KeyRecord | null {
     const revision = modRevision - 1;
     if (revision > this.revision) throw new FutureRevisionError();

@@ -138,10 +138,6 @@ export class RealStore implements WatchedStore {
     return this.#store.readEventsOf(ranges, from, 10 * maxCost);
   }
 
-  skipQuiet(ranges: readonly KeyRange[], from: number): number {
-    return this.#store.skipQuiet(ranges, from);
-  }
-
   getBefore(record: KeyRecord): KeyRecord | null {
     return this.#store.getBefore(record);
   }

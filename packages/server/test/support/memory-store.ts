@@ -23,7 +23,6 @@ type Needed = Pick<
   | 'appliedIndex'
   | 'readEvents'
   | 'readEventsOf'
-  | 'skipQuiet'
   | 'getAt'
   | 'getBefore'
   | 'get'
@@ -98,10 +97,6 @@ export class MemoryStore implements Needed {
 
   readEventsOf(): null {
     return null;
-  }
-
-  skipQuiet(_ranges: unknown, from: number): number {
-    return from;
   }
 
   getMeta(table: string, key: Uint8Array): Uint8Array | null {
