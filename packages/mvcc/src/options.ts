@@ -67,10 +67,6 @@ export interface StoreOptions {
   readonly mapSizeBytes?: number;
   /** Memory for the file's pages. Of a larger file, only the needed ones are read. Default: unlimited. */
   readonly memoryBytes?: number | undefined;
-  /**
-   * Whether a file of this size has room for a merge of the index that only speeds up reads. Default: yes.
-   */
-  readonly mayGrow?: (fileBytes: number, addedBytes: number) => boolean;
   readonly limits?: Partial<StoreLimits>;
 }
 

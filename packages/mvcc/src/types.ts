@@ -341,7 +341,7 @@ export interface WriteTransaction {
    */
   deleteRangeInSteps(range: KeyRange, visit?: (deleted: KeyRecord) => void): Steps<number>;
   /**
-   * Deletes the keys that are attached to each lease, in key order. Ascending leases are the fastest.
+   * Deletes the keys that are attached to each lease, in key order.
    * @param begin is called before each lease, and returns false to leave that and the rest
    */
   deleteLeasedInSteps(leases: readonly bigint[], begin?: (lease: bigint) => boolean): Steps<void>;

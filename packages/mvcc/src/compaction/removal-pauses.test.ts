@@ -15,7 +15,6 @@ function runSlice(sliceMs: number, written = 1, keys = 0) {
     limits: DEFAULT_LIMITS,
     monotonicMs: () => state.nowMs,
     afterPoll() {},
-    hasRoomFor: () => true,
     advance() {
       resumedMs = state.nowMs;
     },

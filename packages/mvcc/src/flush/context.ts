@@ -9,8 +9,6 @@ export interface FlushContext
   readonly limits: StoreLimits;
   /** Runs a writer job. `done` is not called after a failure, or once a snapshot replaces this state. */
   submit(job: WriterJob, done: (result: WriterResult) => void): void;
-  /** Whether work that can wait may add so many bytes to the file now. */
-  hasRoomFor(bytes: number): boolean;
   /** Starts whatever background work is due. */
   advance(): void;
 }

@@ -86,7 +86,6 @@ export class Flusher {
     const context = {
       ...options,
       submit: this.#submit.bind(this),
-      hasRoomFor: this.#hasRoomFor.bind(this),
       advance: () => this.advance(),
     };
     this.#heads = new HeadFlush(context, options.replayed);
@@ -119,12 +118,6 @@ export class Flusher {
 
   get #defragmentRunning(): boolean {
     return this.#runningDefragments !== null;
-  }
-
-  /** Not during a defragmentation, whose copy would grow too. */
-  #hasRoomFor(bytes: number): boolean {
-    const { view, mayGrow } = this.#options;
-    return !this.#defragmentRunning && (mayGrow?.(view.reader.stats().fileBytes, bytes) ?? true);
   }
 
   takePauseMs(): number {

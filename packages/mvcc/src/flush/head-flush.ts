@@ -1,7 +1,7 @@
 /** Flushes the layer of heads as new runs of the index, and has the writer merge runs, a step at a time. */
 
 import { EMPTY } from '../bytes.ts';
-import { hasMergeWork, planPurge } from '../lsm/merge-policy.ts';
+import { hasMergeWork } from '../lsm/merge-policy.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
 import { type Manifest, readManifest } from '../rows/state.ts';
 import { encodeHeads } from '../writer/batches.ts';
@@ -14,10 +14,6 @@ const MAX_RUNS = 48;
  * A flush walks the whole layer. So one that also serves as a cache waits until this share of it is dirty.
  */
 const MIN_DIRTY_SHARE = 1 / 3;
-/** Reads waste so many steps for each entry that a purge rewrites, so it costs less than they did. */
-const WASTE_PER_ENTRY = 16;
-/** A queue leaves deleted keys again at once, and would have the index rewritten all the time. */
-const PURGE_INTERVAL_MS = 60_000;
 
 interface FrozenHeads {
   readonly layer: HeadLayer;
@@ -41,17 +37,12 @@ export class HeadFlush {
   #releasing = false;
   /** The compact revision at which the current manifest was found to need no merge. */
   #settledAt: number | null = null;
-  #wastedKeys = 0;
-  #purgedMs = Number.NEGATIVE_INFINITY;
-  /** A purge is wanted once the heads up to this revision are flushed. */
-  #purgeAfter: number | null = null;
 
   /** @param replayed records that startup found beyond the watermark */
   constructor(options: FlushContext, replayed: number) {
     this.#options = options;
     this.#manifest = readManifest(options.view.reader);
     this.#lagRecords = replayed;
-    options.view.heads.onWaste = (keys) => this.#addWaste(keys);
   }
 
   /** Main revision up to which heads are on disk. */
@@ -103,25 +94,6 @@ export class HeadFlush {
     this.#lagBytes += bytes;
   }
 
-  #addWaste(keys: number): void {
-    if (this.#purgeAfter !== null || this.#manifest.merge !== null) return;
-    const { view, limits, afterPoll, advance, monotonicMs } = this.#options;
-    const entries = this.#manifest.trees.live.reduce((sum, run) => sum + run.entries, limits.headEntries);
-    this.#wastedKeys += keys;
-    if (this.#wastedKeys < WASTE_PER_ENTRY * entries || monotonicMs() < this.#purgedMs + PURGE_INTERVAL_MS)
-      return;
-    this.#purgedMs = monotonicMs();
-    this.#wastedKeys = 0;
-    this.#purgeAfter = view.revision;
-    this.#settledAt = null;
-    // Not from inside a read, which may belong to a transaction.
-    afterPoll(advance);
-  }
-
-  get #purgeAwaitsFlush(): boolean {
-    return this.#purgeAfter !== null && this.#purgeAfter > this.watermark && !this.isComplete;
-  }
-
   /**
    * @param wanted flush even if the size thresholds have not been reached
    * @param compactRevision a durable one, below which no read needs history
@@ -130,7 +102,7 @@ export class HeadFlush {
     if (!this.#merging && this.#settledAt !== compactRevision) this.#merge(compactRevision);
     const { view, limits } = this.#options;
     if (this.#frozen === null) {
-      if (!this.isDue && !((wanted || this.#purgeAwaitsFlush) && this.#lagRecords > 0)) return;
+      if (!this.isDue && !(wanted && this.#lagRecords > 0)) return;
       const layer = view.heads.beginFlush(limits.headCacheEntries);
       this.#frozen = { layer, watermark: view.revision, parts: [], next: EMPTY, busy: false };
       this.#lagRecords = this.#lagBytes = 0;
@@ -169,23 +141,13 @@ export class HeadFlush {
 
   /** One step at a time, because a step deletes the runs that the one before it replaced. */
   #merge(compactRevision: number): void {
-    const isPurgeDue = this.#purgeAfter !== null && !this.#purgeAwaitsFlush && this.#manifest.merge === null;
-    if (isPurgeDue) this.#purgeAfter = null;
-    const beginsPurge = isPurgeDue && this.#canPurge();
-    this.#merging = beginsPurge || hasMergeWork(this.#manifest, compactRevision);
+    this.#merging = hasMergeWork(this.#manifest, compactRevision);
     const maxKeys = this.#options.limits.mergeSliceKeys;
     if (!this.#merging) this.#settledAt = compactRevision;
     else
-      this.#submit({ kind: 'merge', maxKeys, compactRevision, beginsPurge }, () => {
+      this.#submit({ kind: 'merge', maxKeys, compactRevision }, () => {
         this.#merging = false;
-        if (planPurge(this.#manifest) === null) this.#wastedKeys = 0;
       });
-  }
-
-  /** The new run needs room beside the old ones. Reads must not be what fills a disk. */
-  #canPurge(): boolean {
-    const inputs = planPurge(this.#manifest)?.inputs;
-    return inputs !== undefined && this.#options.hasRoomFor(inputs.reduce((sum, run) => sum + run.bytes, 0));
   }
 
   /** The manifest comes with the reply. The one on disk may already include heads that are still frozen. */

@@ -2,10 +2,6 @@
  * Decides which runs to merge. A flush makes a run of level 0, and `FANOUT` runs of a level become one of the
  * next. All runs become one when that halves the tree, or when the oldest holds only half of it. So an entry
  * is written about log8(keys / keys per flush) + 1 times, and the tree has at most two entries per key.
- *
- * That suits writes. But a range searches every run, and deleted keys may crowd it. Reads that keep paying
- * for either bring about a *purge*: a merge of all runs of the live keys, much like LevelDB's seek
- * compaction.
  */
 import { type Manifest, type RunInfo, TREE_NAMES, type TreeName } from '../rows/state.ts';
 
@@ -32,11 +28,6 @@ export function planMerge({ trees }: Manifest, compactRevision: number): MergePl
   // A run of tombstones is rewritten once compaction has passed the middle of their revisions.
   const stale = trees.deleted.find((run) => run.minRevision! + run.maxRevision! < 2 * compactRevision);
   return stale === undefined ? null : { tree: 'deleted', inputs: [stale], level: stale.level };
-}
-
-/** Null if there is nothing to gain: a single run holds no deleted key. */
-export function planPurge({ trees: { live } }: Manifest): MergePlan | null {
-  return live.length < 2 ? null : { tree: 'live', inputs: live, level: live[0]!.level + 1 };
 }
 
 function crowded(runs: readonly RunInfo[]): readonly RunInfo[] | undefined {

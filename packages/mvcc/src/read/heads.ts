@@ -42,8 +42,6 @@ const CACHED_KEY_BYTES = 100;
 const MAX_SKIPPED = 2_048;
 /** After so many of them in a row, searching for the next live key is cheaper than stepping on. */
 const MIN_GAP_KEYS = 1_024;
-/** A seek in a run costs as much as passing this many keys. */
-const SEEK_KEYS = 8;
 /** A stretch of a lease's former keys is remembered in steps of this many. */
 const LEASE_GAP_KEYS = 16;
 
@@ -51,8 +49,6 @@ export class Heads {
   reader: BackendReader;
   active = new HeadLayer();
   sealed: HeadLayer | null = null;
-  /** Told what a read would have saved if all runs were merged, in steps from one key to the next. */
-  onWaste: (keys: number) => void = () => {};
   #recent: HeadLayer | null = null;
   readonly #live = new LsmTree();
   readonly #deleted = new LsmTree();
@@ -171,7 +167,6 @@ export class Heads {
   /** Number of live keys in `[low, high)`. Each layer and run knows what it adds to those below it. */
   count(low: Uint8Array, high: Uint8Array | null): number {
     if (isEmptyRange(low, high)) return 0;
-    this.#noteSearch(2, 0);
     const unflushed = this.active.deltaBetween(low, high) + (this.sealed?.deltaBetween(low, high) ?? 0);
     return this.#live.count(this.reader, low, high) + unflushed;
   }
@@ -196,27 +191,17 @@ export class Heads {
       deleted ? this.#deleted.runs.filter(({ info }) => info.maxRevision! > deletedAfter) : [],
     ];
     let next: Uint8Array | null = null;
-    let seen = 0;
     let skipped = 0;
     let gapKeys = 0;
     mergeTrees(this.reader, trees, low, high, (entry) => {
       const head = entry.present ? readHeadEntry(entry.bytes, entry.valueStart) : null;
       const isSkipped = head === null || (head.tombstone && head.main <= deletedAfter);
-      seen++;
       gapKeys = isSkipped && !deleted ? gapKeys + 1 : 0;
       if (isSkipped ? ++skipped <= MAX_SKIPPED && gapKeys < MIN_GAP_KEYS : visit(head, entry)) return true;
       next = retainCopy(entry.borrowKey());
       return false;
     });
-    if (!deleted && 2 * skipped > seen) this.onWaste(2 * skipped - seen);
-    this.#noteSearch(1, seen);
     return gapKeys < MIN_GAP_KEYS ? next : this.#skipGap(next!, high);
-  }
-
-  /** No filter helps a range: it seeks in every run, and its keys cost about twice as much from several. */
-  #noteSearch(seeks: number, keys: number): void {
-    const extraRuns = this.#live.runs.length - 1;
-    if (extraRuns > 0) this.onWaste(SEEK_KEYS * seeks * extraRuns + keys);
   }
 
   /**
@@ -301,15 +286,11 @@ export class Heads {
     return { low, high };
   }
 
-  /**
-   * See `Store.leaseKeys`.
-   * @param stored what `storedLeaseKeys` has found since the last flush, which saves a seek
-   */
+  /** See `Store.leaseKeys`. */
   leaseKeys(
     lease: bigint,
     low: Uint8Array = EMPTY,
     limit = Number.POSITIVE_INFINITY,
-    stored?: readonly Uint8Array[],
   ): Uint8Array[] {
     let keys: Uint8Array[] = [];
     const newer: HeadLayer[] = [];
@@ -324,42 +305,10 @@ export class Heads {
       if (layer !== 'runs') {
         layer.scanLease(lease, low, visit);
         newer.push(layer);
-      } else if (stored !== undefined) stored.every((key) => compareBytes(key, low) < 0 || visit(key));
-      else this.#scanStoredLease(lease, low, last, (key) => found.push(key) < limit);
+      } else this.#scanStoredLease(lease, low, last, (key) => found.push(key) < limit);
       if (found.length > 0) keys = mergeKeys(found, keys).slice(0, limit);
     }
     return keys;
-  }
-
-  /**
-   * Reads the keys that the runs list for each lease, with one scan for leases that lie close together. It
-   * leaves out a lease with many keys, and all from the first one that is not in ascending order.
-   */
-  storedLeaseKeys(leases: readonly bigint[]): (Uint8Array[] | undefined)[] {
-    const prefixes = leases.map(leasePrefix);
-    const unordered = prefixes.findIndex((prefix, i) => i > 0 && compareBytes(prefixes[i - 1]!, prefix) >= 0);
-    if (unordered !== -1) prefixes.length = unordered;
-    const found = prefixes.map((): Uint8Array[] | undefined => []);
-    let at = 0;
-    let passed = 0;
-    const visit = (entry: Entry): boolean => {
-      for (; at < prefixes.length; at++, passed = 0) {
-        const prefix = prefixes[at]!;
-        const shared = commonPrefixLength(prefix, entry.key);
-        const isOwn = shared === prefix.length;
-        if (!isOwn && prefix[shared]! < entry.key[shared]!) continue;
-        if (isOwn && entry.present) found[at]!.push(retain(entry.key, shared, entry.keyLength, null));
-        if (++passed <= SEEK_KEYS) return true;
-        if (isOwn) found[at++] = undefined;
-        break;
-      }
-      return false;
-    };
-    do {
-      passed = 0;
-      if (at < prefixes.length) mergeTrees(this.reader, [this.#leased.runs], prefixes[at]!, null, visit);
-    } while (passed > SEEK_KEYS);
-    return found;
   }
 
   /**

@@ -184,18 +184,14 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     assert(this.#open, 'a transaction ends once');
     const { heads } = this.#view;
     const { deleteStepKeys } = this.#host.limits;
-    let stored = heads.storedLeaseKeys(leases);
-    for (const [place, lease] of leases.entries()) {
+    for (const lease of leases) {
       if (begin?.(lease) === false) return;
       for (let at: Uint8Array | undefined = EMPTY; at !== undefined;) {
-        const keys = heads.leaseKeys(lease, at, deleteStepKeys + 1, stored[place]);
+        const keys = heads.leaseKeys(lease, at, deleteStepKeys + 1);
         if (at === EMPTY && keys.length > deleteStepKeys) this.#expectLease(lease);
         at = keys.length > deleteStepKeys ? copyBytes(keys.pop()!) : undefined;
         for (const key of keys) this.#delete(key, heads.lookup(key)!);
-        if (at === undefined) break;
-        yield;
-        // A flush may have changed the runs meanwhile.
-        stored = [];
+        if (at !== undefined) yield;
       }
     }
   }

@@ -7,7 +7,7 @@ import { readHeadEntry } from '../format/head-entry.ts';
 import { leasePrefix } from '../format/tables.ts';
 import { BlockCursor, Entry } from '../lsm/block.ts';
 import { mergeTrees } from '../lsm/merge.ts';
-import { type MergePlan, planMerge, planPurge } from '../lsm/merge-policy.ts';
+import { type MergePlan, planMerge } from '../lsm/merge-policy.ts';
 import { removeRows } from '../lsm/rows.ts';
 import { emptyRun, SegmentWriter } from '../lsm/segment-writer.ts';
 import { LsmTree } from '../lsm/tree.ts';
@@ -80,7 +80,7 @@ export class IndexWriter {
    */
   merge(
     transaction: BackendTransaction,
-    { maxKeys, compactRevision = -1, beginsPurge }: MergeStep,
+    { maxKeys, compactRevision = -1 }: MergeStep,
   ): Manifest {
     const manifest = this.#load(transaction);
     for (let rows = REMOVE_SLICE_ROWS; rows > 0 && manifest.obsolete.length > 0;) {
@@ -89,7 +89,7 @@ export class IndexWriter {
     }
     manifest.merge ??= beginMerge(
       manifest,
-      beginsPurge ? planPurge(manifest) : planMerge(manifest, compactRevision),
+      planMerge(manifest, compactRevision),
     );
     const { merge } = manifest;
     if (merge !== null && this.#mergeSlice(transaction, merge, compactRevision, maxKeys)) {

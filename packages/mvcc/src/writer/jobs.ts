@@ -8,8 +8,6 @@ export interface MergeStep {
   readonly maxKeys: number;
   /** Tombstones below it are dropped. Default: none are. */
   readonly compactRevision?: number;
-  /** Has no effect while a merge is under way. */
-  readonly beginsPurge?: boolean;
 }
 
 export type WriterJob =

@@ -53,7 +53,6 @@ export class Harness {
   recreated = new Map<number, ModelStore>([[0, new ModelStore()]]);
   turns: (() => void)[] = [];
   nowMs = 0;
-  mayGrow = true;
   fatal: Error | null = null;
   /** A snapshot is open, or may be: removal waits for it. */
   snapshotOpen = false;
@@ -95,7 +94,6 @@ export class Harness {
       // Each clock read advances time by 0.1 ms, so that long jobs are split into slices.
       monotonicMs: () => (this.nowMs += 0.1),
       afterPoll: (callback) => this.turns.push(callback),
-      mayGrow: () => this.mayGrow,
       limits: this.limits,
     });
     store.onFatal((error) => {
