@@ -36,7 +36,11 @@ const keysFrom = (first: number, count: number): KeyRange => ({
   end: podKey(first + count),
 });
 
-async function filled(keys: number, value: Uint8Array = VALUE, limits: Partial<StoreLimits> = {}): Promise<MvccStore> {
+async function filled(
+  keys: number,
+  value: Uint8Array = VALUE,
+  limits: Partial<StoreLimits> = {},
+): Promise<MvccStore> {
   const store = benchStore(temporaryFolder(), limits);
   await putMany(store, keys, (i) => podKey((i * STRIDE) % keys), { value });
   return store;
@@ -141,9 +145,9 @@ const LOADS: Record<string, () => Promise<string>> = {
     const store = benchStore(folder, { headEntries: 1e6 });
     await putMany(store, 15_000, (i) => podKey((i * STRIDE) % 15_000));
     await store.close();
-    const beganMs = performance.now();
+    const beganUs = cpuUs();
     page(benchStore(folder), ALL, 1);
-    return `${(performance.now() - beganMs).toFixed(0)} ms`;
+    return `${((cpuUs() - beganUs) / 1_000).toFixed(0)} ms`;
   },
   async restore() {
     const records = Array.from({ length: 400_000 }, (_, i) => {

@@ -21,7 +21,7 @@ export { CorruptSnapshotError } from './snapshot/chunks.ts';
 export { type BuildOptions, buildStore } from './snapshot/store-builder.ts';
 export type * from './snapshot-types.ts';
 export { startWorker } from './start-worker.ts';
-export { inBatches, orderInSteps, runToEnd, type Steps, sortInSteps } from './steps.ts';
+export { inBatches, runToEnd, type Steps, sortInSteps } from './steps.ts';
 export { MvccStore, openStore } from './store.ts';
 export * from './types.ts';
 export { EventGroup } from './watch/event-group.ts';

@@ -23,7 +23,6 @@ import { PageRead } from './read/page-read.ts';
 import { readEventsOf } from './read/range-events.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
 import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
-import { SelectionRead } from './read/selection-read.ts';
 import { Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
@@ -53,8 +52,6 @@ import {
   type RangeResult,
   ReadCancelledError,
   type RevisionAnnotation,
-  type Selection,
-  type SelectionOptions,
   type Store,
   StoreBusyError,
   StoreClosedError,
@@ -261,10 +258,6 @@ export class MvccStore implements Store {
     return this.#flusher.takePauseMs();
   }
 
-  prefetch(keys: readonly Uint8Array[]): void {
-    this.#view.heads.active.prefetchKeys(keys);
-  }
-
   range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void {
     if (options.end === null) this.#oneKey(options, done);
     else this.#scan(options, () => beginRange(this.#view, options, this.#view.pages), done, caller);
@@ -284,10 +277,6 @@ export class MvccStore implements Store {
 
   rangePage(options: PageOptions, done: Callback<RangePage>, caller?: Cancellable): void {
     this.#scan(options, () => new PageRead(this.#view, options), done, caller);
-  }
-
-  select(options: SelectionOptions, done: Callback<Selection>, caller?: Cancellable): void {
-    this.#scan(options, () => new SelectionRead(this.#view, options), done, caller);
   }
 
   children(
@@ -432,10 +421,6 @@ export class MvccStore implements Store {
 
   leaseKeys(lease: bigint, low?: Uint8Array, limit?: number): readonly Uint8Array[] {
     return this.#view.heads.leaseKeys(lease, low, limit);
-  }
-
-  leaseKeyCount(lease: bigint): number {
-    return this.leaseKeys(lease).length;
   }
 
   hashKv(revision: number, done: Callback<HashResult>, caller?: Cancellable): void {

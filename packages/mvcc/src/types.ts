@@ -169,21 +169,6 @@ export interface RangePage {
   readonly revision: number;
 }
 
-/** The whole range is scanned, whatever the limit. */
-export interface SelectionOptions extends PageOptions, Pick<RangeOptions, 'filter'> {
-  /**
-   * The lowest rank comes first, and ties are in key order. The rules of `rankBy` hold. Default: key order.
-   */
-  readonly orderBy?: Rank | undefined;
-}
-
-export interface Selection extends Omit<RangePage, 'lastKey'> {
-  /** Whether the limit has left out records that pass the filter. */
-  readonly more: boolean;
-  /** The size of the records that were read to choose among them. */
-  readonly scannedBytes: number;
-}
-
 export interface HistoryOptions {
   readonly key: Uint8Array;
   /** Later records are left out. 0 or less: now. */
@@ -398,8 +383,6 @@ export interface Store {
    * Usually 0, and at most 100. The pause counts as taken.
    */
   takePauseMs(): number;
-  /** A hint that these keys, a few dozen at most, are about to be used. It warms the processor's cache. */
-  prefetch(keys: readonly Uint8Array[]): void;
 
   /**
    * Reads a range at a fixed revision. Small ranges complete synchronously; large ones yield every 2 ms.
@@ -411,8 +394,6 @@ export interface Store {
   range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void;
   /** Like `range`, but returns response bytes. Much cheaper if the records need no inspection. */
   rangePage(options: PageOptions, done: Callback<RangePage>, caller?: Cancellable): void;
-  /** Like `rangePage`, with a filter or another order. It does not use the range cache. */
-  select(options: SelectionOptions, done: Callback<Selection>, caller?: Cancellable): void;
   /**
    * The current keys one level below `parent`, whose last byte is the delimiter: for `a/`, the key `a/b/`,
    * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields and fails like a `range` that
@@ -480,7 +461,6 @@ export interface Store {
    * @param limit the most keys to read, at least 1
    */
   leaseKeys(lease: bigint, low?: Uint8Array, limit?: number): readonly Uint8Array[];
-  leaseKeyCount(lease: bigint): number;
 
   /** etcd's HashKV at `revision` (0: current; negative: an empty history). Yields and fails like `range`. */
   hashKv(revision: number, done: Callback<HashResult>, caller?: Cancellable): void;

@@ -77,7 +77,7 @@ const READS: [name: string, age: string, read: Read][] = [
   ['a compare of values', 'NOW', (store, key) => store.get(key)!.peekValue()],
   ['a list', 'NOW', (store) => store.rangeSync(ALL)],
   ['a list in wire format', 'NOW', (store) => asked((done) => store.rangePage(ALL, done))],
-  ['a filtered list', 'NOW', (store) => asked((done) => store.select({ ...ALL, filter: () => true }, done))],
+  ['a filtered list', 'NOW', (store) => asked((done) => store.range({ ...ALL, filter: () => true }, done))],
   ['a get of the past', 'PAST', (store, key) => store.getAt(key, PAST)!.value],
   [
     'a list of the past',

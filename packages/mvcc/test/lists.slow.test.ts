@@ -335,14 +335,6 @@ test.each<Partial<StoreLimits>>([
     expect([count, ...records.map(rowOf)].join('\n')).toBe(
       [all.length, ...wanted.map(({ row }) => row)].join('\n'),
     );
-
-    let selected: unknown[] | undefined;
-    store.select({ ...options, filter, orderBy: rankBy }, (_, page) => {
-      selected = [page!.count, page!.more, ...rowsOf(page!)];
-    });
-    for (let turn = 0; selected === undefined && turn < 10_000; turn++) world.turn(1);
-    const rows = ordered.slice(0, wanted.length).map(({ row }) => row);
-    expect(selected).toEqual([all.length, wanted.length < ordered.length, ...rows]);
   }
 });
 

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { readManifest } from '../rows/state.ts';
-import type { WriteTransaction } from '../types.ts';
 
 /** How many of a store's keys have to change before their heads are flushed. */
 function changesUntilFlush(keys: number, headCacheEntries: number): number {

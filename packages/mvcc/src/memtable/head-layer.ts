@@ -13,7 +13,6 @@
 
 import { compareBytes, grown } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
-import { consume, GROUP_SIZE } from '../prefetch.ts';
 import { HeadRows } from './head-rows.ts';
 import { KeyArena, type KeyTarget, UNKNOWN } from './key-arena.ts';
 import { LeaseEntries } from './lease-entries.ts';
@@ -31,10 +30,6 @@ const FROZEN_LIVE = 64;
 const ENTRY_BYTES = 88;
 /** Caps preallocation, since the expected count is only an estimate. */
 const MAX_RESERVED = 1 << 14;
-/** A smaller layer stays in the processor's cache anyway. */
-const MIN_PREFETCHED = 1 << 12;
-
-const group = new Int32Array(GROUP_SIZE);
 
 export class HeadLayer {
   readonly #keys = new KeyArena();
@@ -90,20 +85,6 @@ export class HeadLayer {
     const entry = this.#keys.find(key);
     if (entry !== UNKNOWN) return entry;
     return this.#sorted().find(key);
-  }
-
-  /** Makes the next `find` and `head` of these keys faster. */
-  prefetchKeys(keys: readonly Uint8Array[]): void {
-    if (this.count >= MIN_PREFETCHED) this.prefetch(group, this.#keys.guess(keys, group));
-  }
-
-  /** Makes reading the first `count` of these entries faster. */
-  prefetch(entries: Int32Array, count: number): void {
-    let loaded = 0;
-    for (let i = 0; i < count; i++) loaded ^= this.#flags[entries[i]!]!;
-    consume(loaded);
-    this.#rows.prefetch(entries, count);
-    this.#keys.prefetch(entries, count);
   }
 
   /** Preallocates `count` entries, to avoid the pauses of repeated growth. */
@@ -226,7 +207,6 @@ export class HeadLayer {
     const entries = this.#sorted().select(low, Math.min(max, this.count) + 1, this.#flags, FROZEN);
     const count = Math.min(max, entries.length);
     for (let i = 0; i < count; i++) {
-      if (i % GROUP_SIZE === 0) this.prefetch(entries.subarray(i), Math.min(GROUP_SIZE, count - i));
       const entry = entries[i]!;
       visit(entry, this.dirty(entry) ? this.#overwritten.get(entry)! : this.head(entry)!);
     }

@@ -4,7 +4,6 @@
  */
 import { freeBuffer, regrown } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
-import { consume } from '../prefetch.ts';
 
 // Positions in a row, in units of eight bytes.
 const MAIN = 0;
@@ -38,17 +37,6 @@ export class HeadRows {
   /** The rows must not be used afterwards. */
   free(): void {
     freeBuffer(this.#words.buffer);
-  }
-
-  /** See `../prefetch.ts`. A row may lie in two cache lines. */
-  prefetch(entries: Int32Array, count: number): void {
-    const words = this.#words;
-    let loaded = 0;
-    for (let i = 0; i < count; i++) {
-      const at = 2 * ROW * entries[i]!;
-      loaded ^= words[at]! ^ words[at + DEPTH]!;
-    }
-    consume(loaded);
   }
 
   /** The two flags are not part of a row. */

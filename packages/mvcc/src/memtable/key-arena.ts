@@ -5,7 +5,6 @@
  * binary search, so the worst case is logarithmic.
  */
 import { copyInto, freeBuffer, matchLength, regrown } from '../bytes.ts';
-import { consume } from '../prefetch.ts';
 
 const CHUNK_BYTES = 64 << 10;
 const MAX_PROBES = 32;
@@ -68,33 +67,6 @@ export class KeyArena {
     const hash = hashKey(source, start, end);
     const entry = this.#find(source, start, end, hash);
     return entry === -1 ? this.#add(source, start, end, hash) : entry;
-  }
-
-  /**
-   * Fills `entries` with those in the first slot of each key, which are mostly the keys' own.
-   * @returns how many there are
-   */
-  guess(keys: readonly Uint8Array[], entries: Int32Array): number {
-    const slots = this.#slots;
-    const count = Math.min(keys.length, entries.length);
-    for (let i = 0; i < count; i++) entries[i] = hashKey(keys[i]!, 0, keys[i]!.length) & (slots.length - 1);
-    for (let i = 0; i < count; i++) entries[i] = slots[entries[i]!]!;
-    let found = 0;
-    for (let i = 0; i < count; i++) if (entries[i] !== NONE) entries[found++] = entries[i]! - 1;
-    return found;
-  }
-
-  /** See `../prefetch.ts`. */
-  prefetch(entries: Int32Array, count: number): void {
-    const rows = this.#rows;
-    let loaded = 0;
-    for (let i = 0; i < count; i++) loaded ^= rows[entries[i]! * ROW]!;
-    for (let i = 0; i < count; i++) {
-      const row = entries[i]! * ROW;
-      const chunk = this.#chunks[rows[row + CHUNK]!]!;
-      loaded ^= chunk[rows[row + START]!]! ^ chunk[rows[row + START]! + rows[row + LENGTH]! - 1]!;
-    }
-    consume(loaded);
   }
 
   #find(source: Uint8Array, start: number, end: number, hash: number): number {

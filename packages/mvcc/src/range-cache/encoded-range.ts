@@ -10,13 +10,11 @@
  */
 import { commonPrefixLength, latin1 } from '../bytes.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
-import { consume } from '../prefetch.ts';
 
 /** Estimated memory overhead per instance. */
 const OBJECT_BYTES = 400;
 const LARGE_SLICE_BYTES = 64 << 10;
 const WORD_BYTES = 4;
-const WORDS_PER_CACHE_LINE = 16;
 
 export class EncodedRange {
   readonly count: number;
@@ -52,10 +50,6 @@ export class EncodedRange {
     const { count } = this;
     if (count === 0) return 0;
     const index = this.#index;
-    // The search would wait for these cache lines one after the other (`../prefetch.ts`).
-    let loaded = 0;
-    for (let at = 2 * count; at >= 0; at -= WORDS_PER_CACHE_LINE) loaded ^= index[at]!;
-    consume(loaded);
     const order = this.#compareCommon(key);
     if (order !== 0) return order < 0 ? count : 0;
     const word = wordAt(key, this.#prefix.length, key.length);

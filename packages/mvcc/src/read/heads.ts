@@ -7,15 +7,7 @@
  */
 import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import {
-  commonPrefixLength,
-  compareBytes,
-  concat,
-  copyBytes,
-  EMPTY,
-  isEmptyRange,
-  latin1,
-} from '../bytes.ts';
+import { compareBytes, concat, copyBytes, EMPTY, isEmptyRange, latin1 } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
 import { leasePrefix } from '../format/tables.ts';
 import type { Entry } from '../lsm/block.ts';
@@ -25,7 +17,7 @@ import { HeadLayer } from '../memtable/head-layer.ts';
 import { retain, retainCopy } from '../records/retain.ts';
 import { prefixEnd } from '../rows/key-codec.ts';
 import { type Manifest, readManifest } from '../rows/state.ts';
-import { LayerScratch, LayerSource } from './layer-source.ts';
+import { LayerSource, layerCursor } from './layer-source.ts';
 
 /** A key with its newest record, as a scan gives it. */
 export interface HeadItem {
@@ -58,7 +50,7 @@ export class Heads {
    * permission check of each put with a lease reads its first keys, and would pass all that a queue has lost.
    */
   readonly #leaseGaps = new Map<string, Uint8Array>();
-  readonly #scratch = { active: new LayerScratch(), sealed: new LayerScratch() };
+  readonly #cursors = { active: layerCursor(), sealed: layerCursor() };
   readonly #cacheBytes: number;
 
   constructor(reader: BackendReader, cacheBytes: number) {
@@ -185,8 +177,8 @@ export class Heads {
   ): Uint8Array | null {
     const deleted = deletedAfter !== LIVE_ONLY;
     const trees = [
-      this.active.isClean ? [] : [new LayerSource(this.active, this.#scratch.active, deleted)],
-      this.sealed === null ? [] : [new LayerSource(this.sealed, this.#scratch.sealed, deleted)],
+      this.active.isClean ? [] : [new LayerSource(this.active, this.#cursors.active, deleted)],
+      this.sealed === null ? [] : [new LayerSource(this.sealed, this.#cursors.sealed, deleted)],
       this.#live.runs,
       deleted ? this.#deleted.runs.filter(({ info }) => info.maxRevision! > deletedAfter) : [],
     ];
@@ -287,11 +279,7 @@ export class Heads {
   }
 
   /** See `Store.leaseKeys`. */
-  leaseKeys(
-    lease: bigint,
-    low: Uint8Array = EMPTY,
-    limit = Number.POSITIVE_INFINITY,
-  ): Uint8Array[] {
+  leaseKeys(lease: bigint, low: Uint8Array = EMPTY, limit = Number.POSITIVE_INFINITY): Uint8Array[] {
     let keys: Uint8Array[] = [];
     const newer: HeadLayer[] = [];
     for (const layer of [this.active, this.sealed, 'runs'] as const) {

@@ -8,7 +8,7 @@ import { CompactedError, type KeyRecord, ReadTooLargeError } from '../types.ts';
 
 const KEYS = 1_000;
 
-describe.each(['range', 'rangePage', 'select'] as const)('sem-032 %s without time to spare', (method) => {
+describe.each(['range', 'rangePage'] as const)('sem-032 %s without time to spare', (method) => {
   /** Reads all keys. Before each of the first `compactions` turns, it adds a key and compacts. */
   function overtaken(revision: number, compactions: number): Error | number | undefined {
     const harness = new Harness({
@@ -198,7 +198,7 @@ test.each(['lowest-value', 'highest-value'] as const)(
   },
 );
 
-describe.each(['rangePage', 'select'] as const)('%s of 1 MB tells its size', (method) => {
+describe.each(['range', 'rangePage'] as const)('%s of 1 MB tells its size', (method) => {
   function guesses(sliceMs: number, defersOnLarge: boolean): number {
     const harness = new Harness({ sliceMs, rangeCacheBytes: 0 });
     const value = 'x'.repeat(1_000);

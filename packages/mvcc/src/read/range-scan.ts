@@ -1,4 +1,4 @@
-/** The state and the loop shared by `RangeRead`, `RankedRead`, `SelectionRead` and `PageRead`. */
+/** The state and the loop shared by `RangeRead`, `RankedRead` and `PageRead`. */
 import { SMALL_BYTES } from '@quorate/runtime';
 import { isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';

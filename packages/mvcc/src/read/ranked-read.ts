@@ -5,13 +5,15 @@
 import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { heldBytesOf, type StoredRecord } from '../records/stored-record.ts';
-import type { Steps } from '../steps.ts';
+import { type Steps, sortInSteps } from '../steps.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
 import type { ReadView } from './view.ts';
 
 /** Candidates are sorted once there are this many, and twice the limit. */
 const MIN_SORTED = 32;
+/** That sort cannot yield. With a higher limit, all candidates are kept, and sorted in steps at the end. */
+const MAX_PRUNED = 1_024;
 /** A candidate and its record, which is not loaded. */
 const CANDIDATE_BYTES = 128;
 
@@ -28,6 +30,7 @@ export class RankedRead extends RangeScan<RangeResult> {
   readonly #wanted: number;
   readonly #valueSign: number;
   #candidates: Candidate[] = [];
+  #valueBytes = 0;
   /** Enough records rank like this one or better. */
   #cutoff: Candidate | undefined;
   readonly #records: StoredRecord[] = [];
@@ -50,6 +53,8 @@ export class RankedRead extends RangeScan<RangeResult> {
   }
 
   *#loadChosen(): Steps<void> {
+    const best = (yield* sortInSteps(this.#candidates, this.#byRank)).slice(0, this.#wanted);
+    this.#candidates = yield* sortInSteps(best, (a, b) => a.position - b.position);
     for (const { record } of this.#candidates) {
       const kept = this.#options.keysOnly === true ? record.loadWithoutValue() : record.load();
       this.heldBytes += heldBytesOf(kept);
@@ -60,13 +65,7 @@ export class RankedRead extends RangeScan<RangeResult> {
   protected readBatch(at: Uint8Array): void {
     this.at = this.scanBatch(at, this.high);
     // Once the scan has ended, the chosen records count instead.
-    this.heldBytes =
-      this.at === null
-        ? 0
-        : this.#candidates.reduce((sum, { value }) => sum + CANDIDATE_BYTES + value.length, 0);
-    if (this.at !== null) return;
-    this.#prune();
-    this.#candidates.sort((a, b) => a.position - b.position);
+    this.heldBytes = this.at === null ? 0 : CANDIDATE_BYTES * this.#candidates.length + this.#valueBytes;
   }
 
   protected take(head: HeadEntry): boolean {
@@ -87,15 +86,19 @@ export class RankedRead extends RangeScan<RangeResult> {
       if (cutoff !== undefined && this.#valueSign * compareBytes(lent, cutoff.value) >= 0) return true;
       value = copyBytes(lent);
     }
-    if (this.#candidates.push({ record, rank, value, position }) >= Math.max(MIN_SORTED, 2 * this.#wanted))
-      this.#prune();
+    const count = this.#candidates.push({ record, rank, value, position });
+    this.#valueBytes += value.length;
+    if (this.#wanted <= MAX_PRUNED && count >= Math.max(MIN_SORTED, 2 * this.#wanted)) this.#prune();
     return true;
   }
 
+  /** The sorts are stable, so equal ranks stay in key order. */
+  readonly #byRank = (a: Candidate, b: Candidate): number =>
+    a.rank - b.rank || this.#valueSign * compareBytes(a.value, b.value);
+
   #prune(): void {
-    // The sort is stable, so equal ranks stay in key order.
-    this.#candidates.sort((a, b) => a.rank - b.rank || this.#valueSign * compareBytes(a.value, b.value));
-    this.#candidates = this.#candidates.slice(0, this.#wanted);
+    this.#candidates = this.#candidates.sort(this.#byRank).slice(0, this.#wanted);
+    this.#valueBytes = this.#candidates.reduce((sum, { value }) => sum + value.length, 0);
     this.#cutoff = this.#candidates[this.#wanted - 1];
   }
 

@@ -78,19 +78,13 @@ export class IndexWriter {
    * Does one step of merging, over at most `maxKeys` keys. It may delete the runs that the previous step
    * replaced, so readers must have adopted that step's manifest.
    */
-  merge(
-    transaction: BackendTransaction,
-    { maxKeys, compactRevision = -1 }: MergeStep,
-  ): Manifest {
+  merge(transaction: BackendTransaction, { maxKeys, compactRevision = -1 }: MergeStep): Manifest {
     const manifest = this.#load(transaction);
     for (let rows = REMOVE_SLICE_ROWS; rows > 0 && manifest.obsolete.length > 0;) {
       rows -= removeRows(transaction, manifest.obsolete[0]!, rows);
       if (rows > 0) manifest.obsolete.shift();
     }
-    manifest.merge ??= beginMerge(
-      manifest,
-      planMerge(manifest, compactRevision),
-    );
+    manifest.merge ??= beginMerge(manifest, planMerge(manifest, compactRevision));
     const { merge } = manifest;
     if (merge !== null && this.#mergeSlice(transaction, merge, compactRevision, maxKeys)) {
       const { tree, inputs, output } = merge;

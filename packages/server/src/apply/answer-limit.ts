@@ -19,7 +19,7 @@ const VISIT_BYTES = 512;
  * No further range is read after this much work, since a small txn can ask for the store thousands of times.
  */
 const MAX_WORK_BYTES = 512 * 1024 * 1024;
-/** A sorted range with a higher limit holds all of its records. */
+/** A sorted range with a higher limit counts with all of its records. */
 export const MAX_SORTED_LIMIT = 1_000;
 
 export class AnswerLimit {

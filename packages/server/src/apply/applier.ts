@@ -198,16 +198,6 @@ export class Applier {
     return this.#state.store.takePauseMs();
   }
 
-  /** Tells the store which keys these operations will look up first. It changes nothing. */
-  prefetch(entries: readonly { readonly operation: Operation }[]): void {
-    const keys: Uint8Array[] = [];
-    for (const { operation } of entries) {
-      if (operation.kind === 'put' || operation.kind === 'delete-range') keys.push(operation.key);
-      else if (operation.kind === 'txn' && operation.compare.length > 0) keys.push(operation.compare[0]!.key);
-    }
-    this.#state.store.prefetch(keys);
-  }
-
   /** An entry without an operation: a new leader's no-op. */
   applyEmpty(index: number, term: number): void {
     const { store, stateHash } = this.#state;

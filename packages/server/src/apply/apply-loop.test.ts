@@ -19,7 +19,6 @@ function setUp(busyAt: number[] = []) {
   const answered: number[] = [];
   const onFatal = vi.fn();
   const applier: Partial<Applier> = {
-    prefetch() {},
     takePauseMs: () => 0,
     applyEmpty() {},
     apply(index) {
@@ -48,7 +47,7 @@ function setUp(busyAt: number[] = []) {
   return { loop, applier, env, host, timers, answered, onFatal };
 }
 
-test('entries that were decoded ahead are applied once and in order, around no-ops and a busy store', () => {
+test('entries are applied once and in order, around no-ops and a busy store', () => {
   const { loop, timers, answered } = setUp([1, 10, 25, 60, 61]);
   loop.push(range(1, 61).map((index) => (index === 30 ? entry(index, new Uint8Array(0)) : entry(index))));
   loop.push([entry(61), entry(62)]);

@@ -38,10 +38,6 @@ export interface ApplyListener {
 
 const TURN_MS = turnMsOf('apply');
 const ENTRIES_PER_CLOCK_READ = 16;
-/** Entries that are decoded together, so that the store can prefetch their keys. */
-const LOOKAHEAD_ENTRIES = 24;
-/** A longer entry may take long to decode, and waits for its turn. */
-const MAX_LOOKAHEAD_BYTES = 8 * 1024;
 /** What about 100,000 keys take in one piece. Timeouts and leases have room for less. */
 const STALL_MS = 400;
 const BUSY_RETRY_MS = 2;
@@ -56,9 +52,8 @@ export class ApplyLoop {
   #queue: { readonly entries: readonly Entry[]; readonly committedMs: number }[] = [];
   /** Position in the first batch of the queue. */
   #at = 0;
-  /** The decoded entries from `#aheadIndex` on. */
-  #ahead: DecodedEntry[] = [];
-  #aheadIndex = 0;
+  /** The entry at that position, once it is decoded. One that is suspended is applied in many turns. */
+  #decoded: DecodedEntry | null = null;
   #appliedIndex: number;
   #scheduled = false;
   #retry: Timer | null = null;
@@ -115,7 +110,7 @@ export class ApplyLoop {
   clear(): void {
     this.#queue = [];
     this.#at = 0;
-    this.#ahead = [];
+    this.#decoded = null;
     this.#retry?.cancel();
     this.#retry = null;
     this.#earlierMs = 0;
@@ -170,10 +165,10 @@ export class ApplyLoop {
         return true;
       }
       this.#at++;
+      this.#decoded = null;
       if (this.#at === batch.length) {
         this.#queue.shift();
         this.#at = 0;
-        this.#ahead = [];
       }
       if (--untilClockRead > 0 && this.#queue.length > 0) continue;
       const nowMs = this.#env.monotonicMs();
@@ -226,7 +221,8 @@ export class ApplyLoop {
       this.#appliedIndex = entry.index;
       return null;
     }
-    const { origin, sequence, operation, caller, stamp } = this.#decode(entry);
+    this.#decoded ??= decodeEntry(entry.data);
+    const { origin, sequence, operation, caller, stamp } = this.#decoded;
     // A put has no reads to save, and is too frequent to pay for the question.
     const isAwaited = operation.kind === 'put' || this.#host.isAwaited(origin, sequence);
     const { onTimed } = this.#host;
@@ -240,31 +236,5 @@ export class ApplyLoop {
     if (applied.events !== null) this.#host.onEvents(applied.events);
     this.#host.onOutcome(origin, sequence, entry.data, operation, applied);
     return operation.kind;
-  }
-
-  #decode({ index, data }: Entry): DecodedEntry {
-    if (index - this.#aheadIndex < this.#ahead.length) return this.#ahead[index - this.#aheadIndex]!;
-    const { entries } = this.#queue[0]!;
-    const ahead = [decodeEntry(data)];
-    const end = Math.min(entries.length, this.#at + LOOKAHEAD_ENTRIES);
-    for (let at = this.#at + 1; at < end; at++) {
-      const decoded = decodeEarly(entries[at]!);
-      if (decoded === null) break;
-      ahead.push(decoded);
-    }
-    if (ahead.length > 1) this.#applier.prefetch(ahead);
-    this.#ahead = ahead;
-    this.#aheadIndex = index;
-    return ahead[0]!;
-  }
-}
-
-function decodeEarly({ type, data }: Entry): DecodedEntry | null {
-  if (type !== EntryType.normal || data.length === 0 || data.length > MAX_LOOKAHEAD_BYTES) return null;
-  try {
-    return decodeEntry(data);
-  } catch {
-    // It fails again in its turn, after the entries before it have been applied.
-    return null;
   }
 }

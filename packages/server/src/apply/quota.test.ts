@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { costBytes, type PutOperation, type TxnOperation } from './operations.ts';
-import { hasSpareRoom, SpaceQuota } from './quota.ts';
+import { SpaceQuota } from './quota.ts';
 
 const put: PutOperation = {
   kind: 'put',
@@ -57,13 +57,4 @@ describe('quota', () => {
     expect(quota.fits(10, 100)).toBe(true);
     expect(quota.fits(10, 101)).toBe(false);
   });
-});
-
-test.each([
-  { quota: 2e9, freeDisk: 9e9, expected: true },
-  { quota: -1, freeDisk: null, expected: true },
-  { quota: 1.3e9, freeDisk: 9e9, expected: false },
-  { quota: 2e9, freeDisk: 0.6e9, expected: false },
-])('spare room for 100 MB more than 1 GB: %o', ({ quota, freeDisk, expected }) => {
-  expect(hasSpareRoom(quota, freeDisk, 1e9, 1e8)).toBe(expected);
 });

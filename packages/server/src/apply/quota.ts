@@ -2,24 +2,6 @@
 
 /** The size is cached because every write needs it. etcd's is equally stale, by one backend batch. */
 const SIZE_MAX_AGE_MS = 100;
-/** Below the share at which a defragmentation starts, and above the room at which old log gives way. */
-const SPARE_QUOTA_SHARE = 0.8;
-const SPARE_DISK_BYTES = 512 << 20;
-
-/**
- * Whether the database can grow by `addedBytes` and still leave writes plenty of room.
- * @param quotaBytes 0 or less means no limit
- * @param freeDiskBytes null if it is unknown
- */
-export function hasSpareRoom(
-  quotaBytes: number,
-  freeDiskBytes: number | null,
-  fileBytes: number,
-  addedBytes: number,
-): boolean {
-  const fitsQuota = quotaBytes <= 0 || fileBytes + addedBytes < SPARE_QUOTA_SHARE * quotaBytes;
-  return fitsQuota && (freeDiskBytes === null || freeDiskBytes - addedBytes > SPARE_DISK_BYTES);
-}
 
 export class SpaceQuota {
   readonly #limits: { readonly quotaBytes: number };

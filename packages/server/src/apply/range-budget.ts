@@ -4,7 +4,7 @@
  *
  * The range that crosses the bound on work is still read whole. The bound on memory also ends a running one.
  */
-import { heldBytesOf, type RangePage, type RangeResult, type Selection } from '@quorate/mvcc';
+import { heldBytesOf, type RangePage, type RangeResult } from '@quorate/mvcc';
 import { COPIES_OF_RECORDS } from './range.ts';
 
 const MAX_LOADED_BYTES = 512 * 1024 * 1024;
@@ -50,11 +50,6 @@ export class RangeBudget {
 
   chargePage({ bytes, records }: RangePage): void {
     this.#loadedBytes += bytes + records * RECORD_OVERHEAD_BYTES;
-    this.#hold(bytes);
-  }
-
-  chargeSelection({ bytes, count, scannedBytes }: Selection): void {
-    this.#loadedBytes += Math.max(bytes, scannedBytes) + count * RECORD_OVERHEAD_BYTES;
     this.#hold(bytes);
   }
 

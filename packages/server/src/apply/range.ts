@@ -10,14 +10,13 @@ import {
   inBatches,
   type KeyRange,
   type KeyRecord,
-  orderInSteps,
   type PageOptions,
   type RangeOptions,
   type RangeResult,
   type Rank,
   runToEnd,
-  type SelectionOptions,
   type Steps,
+  sortInSteps,
 } from '@quorate/mvcc';
 import {
   EMPTY_BYTES,
@@ -29,8 +28,6 @@ import type { RangeOperation } from './kv-types.ts';
 import type { RangeOutcome } from './results.ts';
 import { sortByValue } from './sort-by-value.ts';
 
-/** The store sorts its candidates without yielding. With a higher limit, all records are sorted in steps. */
-const MAX_RANKED = 1_000;
 /** A page is sent as it is. Other records, and those of some txns, are copied into the response. */
 export const COPIES_OF_RECORDS = 2;
 
@@ -49,8 +46,8 @@ export type Growth = Pick<PageOptions, 'onLarge' | 'defersOnLarge'>;
 
 export function rangeOptions(request: RangeOperation, maxBytes?: number, growth?: Growth): RangeOptions {
   const sorts = !request.countOnly && isSorted(request);
-  const rankBy = sorts && request.limit <= MAX_RANKED ? limitRankOf(request) : undefined;
-  const limit = request.limit <= 0 || (sorts && rankBy === undefined) ? 0 : request.limit + 1;
+  const rankBy = sorts ? limitRankOf(request) : undefined;
+  const limit = request.limit <= 0 ? 0 : request.limit + 1;
   const { key, end } = keyRange(request.key, request.rangeEnd);
   return {
     key,
@@ -86,19 +83,6 @@ export function rangePageOptions(request: RangeOperation, maxBytes?: number, gro
     onLarge: growth?.onLarge,
     defersOnLarge: growth?.defersOnLarge,
   };
-}
-
-/** Null unless the response may have many records, which the store can choose, sort and encode. */
-export function selectionOptions(
-  request: RangeOperation,
-  maxBytes: number,
-  growth?: Growth,
-): SelectionOptions | null {
-  if (request.rangeEnd.length === 0 || request.countOnly) return null;
-  const { key, end, revision, limit, filter, keysOnly = false } = rangeOptions(request);
-  const orderBy = isSorted(request) ? rankOf(request) : undefined;
-  if (limit > 0 || typeof orderBy === 'string') return null;
-  return { key, end, revision, limit: request.limit, keysOnly, filter, orderBy, maxBytes, ...growth };
 }
 
 /** Sorts and limits what the store returned. */
@@ -166,11 +150,7 @@ function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): S
   const rank = rankOf(request);
   if (typeof rank !== 'function')
     return yield* sortByValue(records, request.sortOrder === SortOrder.DESCEND ? -1 : 1);
-  const order = yield* orderInSteps(
-    yield* inBatches(records, (batch) => batch.map((record) => rank(record, 0))),
-  );
-  let at = 0;
-  return yield* inBatches(records, (batch) => batch.map(() => records[order[at++]!]!));
+  return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
 }
 
 /** The store finds the last keys without visiting the others. */

@@ -1,6 +1,6 @@
 /** The outcomes of applying operations. Services encode them as responses. */
 
-import type { KeyRecord, RangePage, Selection } from '@quorate/mvcc';
+import type { KeyRecord, RangePage } from '@quorate/mvcc';
 import type { Init, RunResponse } from '@quorate/proto';
 import type { LoginOutcome } from '../auth/operations.ts';
 import type { LeaseDeadlinesOutcome, LeaseGrantOutcome } from '../lease/operations.ts';
@@ -11,7 +11,7 @@ export interface RangeOutcome {
   readonly kind: 'range';
   readonly records: readonly KeyRecord[];
   /** In place of `records`, if the store gave them in wire format. */
-  readonly page?: RangePage | Selection;
+  readonly page?: RangePage;
   readonly count: number;
   readonly more: boolean;
   readonly revision: number;

@@ -1,5 +1,5 @@
 import type { KeyRecord, RangeResult } from '@quorate/mvcc';
-import { orderInSteps, runToEnd, sortInSteps } from '@quorate/mvcc';
+import { runToEnd, sortInSteps } from '@quorate/mvcc';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RangeOperation } from './operations.ts';
@@ -59,10 +59,4 @@ describe('the shortcut for single records changes no result', () => {
       }),
     );
   });
-});
-
-test.each([0, 1, 2, 7, 1_025, 70_001])('orderInSteps gives the stable order of %i ranks', (length) => {
-  const ranks = Array.from({ length }, (_, at) => (Math.imul(at + 1, 0x9e3779b1) % 500) * 2 ** 40);
-  const expected = ranks.map((_, at) => at).sort((a, b) => ranks[a]! - ranks[b]!);
-  expect([...runToEnd(orderInSteps(ranks))].join()).toBe(expected.join());
 });

@@ -15,7 +15,6 @@ import { type RaftConfig, RawNode } from '@quorate/raft';
 import { openWal, type Recovered, type Wal, type WalOptions } from '@quorate/wal';
 import { Alarms } from '../apply/alarms.ts';
 import { Applier } from '../apply/applier.ts';
-import { hasSpareRoom } from '../apply/quota.ts';
 import { StateHash } from '../apply/state-hash.ts';
 import { AuthStore } from '../auth/auth-store.ts';
 import { BootstrapError } from '../cluster/bootstrap.ts';
@@ -26,7 +25,7 @@ import { decodeLogMetadata, encodeLogMetadata, isLogMetadata } from '../cluster/
 import { hasAlwaysBeenAlone, loggedMembers } from '../cluster/logged-members.ts';
 import { initialPeers, isFounder, plannedCluster } from '../cluster/plan.ts';
 import { Listeners } from '../concurrency/listeners.ts';
-import { limitsOf, type MemberConfig } from '../config/member-config.ts';
+import type { MemberConfig } from '../config/member-config.ts';
 import { type DataFolder, DataFolderError, openDataFolder } from '../data-folder/data-folder.ts';
 import { NO_RESERVE } from '../data-folder/disk-reserve.ts';
 import { Markers } from '../data-folder/markers.ts';
@@ -123,7 +122,6 @@ export async function startMember(
     const stateHash = new StateHash();
     const commitSeconds = new Histogram(exponentialBuckets(0.001, 2, 14));
     const activity = new ActivityMetrics();
-    let limits = limitsOf(config);
     const leaseTable = new LeaseTable(env.randomBytes(HASH_KEY_BYTES));
     const store = factories.openStore({
       storage: world.inThread?.backend
@@ -148,13 +146,6 @@ export async function startMember(
       ...(failpoint === NO_FAILPOINTS ? {} : { failpoint }),
       mapSizeBytes: mapSizeFor(config.quotaBytes),
       memoryBytes: config.memoryBytes,
-      mayGrow: (fileBytes, addedBytes) =>
-        hasSpareRoom(
-          limits.quotaBytes,
-          world.freeDiskBytes?.(folder.storeDirectory) ?? null,
-          fileBytes,
-          addedBytes,
-        ),
       ...(config.storeLimits === undefined ? {} : { limits: config.storeLimits }),
     });
     opened.push(() => store.close());
@@ -229,7 +220,6 @@ export async function startMember(
       abandoned,
       createNode: factories.createNode,
     });
-    limits = member.limits;
     walFailed.add((error) => member.abort(error));
     removed.add((by) => member.removedBy(by));
     env.log.log('info', 'starting member', {

@@ -141,7 +141,6 @@ export class CachedGets implements UnaryHandler {
     for (const { request, key, call, wasCached } of gets) {
       if (this.#reply(key, call, permit.revision, permit.term)) continue;
       // The store has caught up for this batch, so a key that has just changed needs no second round.
-      // Others may be on the disk, and are prefetched together during theirs.
       this.#forward(wasCached ? Buffer.concat([request, SERIALIZABLE]) : request, call);
     }
   }

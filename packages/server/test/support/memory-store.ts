@@ -29,7 +29,6 @@ type Needed = Pick<
   | 'getMeta'
   | 'scanMeta'
   | 'leaseKeys'
-  | 'leaseKeyCount'
   | 'begin'
 >;
 
@@ -115,10 +114,6 @@ export class MemoryStore implements Needed {
       if (!newest.tombstone && newest.lease === lease && key >= name(low)) keys.push(key);
     }
     return keys.sort().slice(0, limit).map(bytesOf);
-  }
-
-  leaseKeyCount(lease: bigint): number {
-    return this.leaseKeys(lease).length;
   }
 
   /** Changes are collected, and made by `commit`; a transaction does not see its own. */

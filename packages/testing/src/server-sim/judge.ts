@@ -57,7 +57,8 @@ export async function judge(simulation: Simulation, { committedHistory, pass }: 
   sameEverywhere(simulation, 'leases', (member) =>
     [...member.lessor.list()]
       .map(
-        (id) => `${id}: ${member.lessor.view(id)?.grantedTtlSec} s, ${member.store.leaseKeyCount(id)} keys`,
+        (id) =>
+          `${id}: ${member.lessor.view(id)?.grantedTtlSec} s, ${member.store.leaseKeys(id).length} keys`,
       )
       .sort(),
   );

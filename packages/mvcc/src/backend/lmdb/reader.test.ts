@@ -8,12 +8,12 @@ import { openFile } from './open.ts';
 import { LmdbReader } from './reader.ts';
 
 test.each([
-  ['MDB_CORRUPTED: Located page was wrong type', 3],
-  ['MDB_PAGE_NOTFOUND: Requested page not found', 3],
-  ['MDB_BAD_TXN: Transaction must abort: Invalid dupdata flag with no mc_xcursor', 3],
+  ['MDB_CORRUPTED: Located page was wrong type', 2],
+  ['MDB_PAGE_NOTFOUND: Requested page not found', 2],
+  ['MDB_BAD_TXN: Transaction must abort: Invalid dupdata flag with no mc_xcursor', 2],
   ['MDB_BAD_TXN: Transaction must abort', 0],
   ['MDB_READERS_FULL: Environment maxreaders limit reached', 0],
-])('case-23 three reads that fail with "%s" report damage %d times', (message, reports) => {
+])('case-23 two reads that fail with "%s" report damage %d times', (message, reports) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-reader-'));
   const file = openFile(join(directory, 'store.mdb'), { mapSizeBytes: 1 << 20 });
   const reader = new LmdbReader(file);

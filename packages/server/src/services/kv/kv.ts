@@ -8,13 +8,7 @@
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
-import {
-  type RangePage,
-  type RangeResult,
-  type Selection,
-  type Steps,
-  StoreReplacedError,
-} from '@quorate/mvcc';
+import { type RangePage, type RangeResult, type Steps, StoreReplacedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import { SMALL_BYTES, WorkQueue } from '@quorate/runtime';
 import type {
@@ -31,7 +25,6 @@ import {
   isPage,
   rangeOptions,
   rangePageOptions,
-  selectionOptions,
   shapeRange,
   shapeRangeInSteps,
 } from '../../apply/range.ts';
@@ -72,7 +65,6 @@ import {
 import { ResultSizes, withOwnBytes } from './result-size.ts';
 import { SharedValues } from './shared-values.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
-import { WaitingKeys } from './waiting-keys.ts';
 import { checkWriteSize } from './write-size.ts';
 
 const KV = services['etcdserverpb.KV'];
@@ -94,7 +86,6 @@ export function kvHandlers(member: ServedMember, header: ResponseHeader): Route[
   const scans = new WorkQueue(env, 'reads');
   // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
   const localGets = new WorkQueue(env, 'reads');
-  const waiting = new WaitingKeys(member.store);
   const answers = new Answers(member);
   const resultSizes = new ResultSizes(member.store);
   const reader: Reader = { member, header, responses, scans, answers, values: new SharedValues(env) };
@@ -170,9 +161,7 @@ export function kvHandlers(member: ServedMember, header: ResponseHeader): Route[
       const queue = operation.rangeEnd.length === 0 ? localGets : scans;
       queue.admit(() => readRange(reader, operation, call), ownerOf(call));
     } else {
-      const group = operation.rangeEnd.length === 0 ? waiting.add(operation.key) : null;
       confirmReadFor(member, call, encodedBytes, (error) => {
-        if (group !== null) waiting.prefetch(group);
         if (error !== null) fail(call, error);
         else startRange(reader, operation, call);
       });
@@ -358,13 +347,12 @@ function readList(reader: Reader, operation: RangeOperation, call: UnaryCall, ro
   const { store, limits } = member;
   // With nothing to wait for, its size matters only if it runs on beside others. Guessing it takes time.
   const growth = { onLarge: room.onLarge, defersOnLarge: answers.isClear(call) };
-  const onPage = (error: Error | null, page: RangePage | Selection | null): void => {
+  const onPage = (error: Error | null, page: RangePage | null): void => {
     if (page === null) {
       retryOrFail(reader, operation, call, error!, room);
       return;
     }
-    const more = 'more' in page ? page.more : page.count > page.records;
-    answer(call, () => rangeParts(header, page, more), page.release);
+    answer(call, () => rangeParts(header, page, page.count > page.records), page.release);
     room.release();
   };
   if (isPage(operation)) {
@@ -372,15 +360,11 @@ function readList(reader: Reader, operation: RangeOperation, call: UnaryCall, ro
     return;
   }
   const maxBytes = Math.floor(limits.maxCallBytes / COPIES_OF_RECORDS);
-  const selection = selectionOptions(operation, maxBytes, growth);
-  if (selection !== null) store.select(selection, onPage, call);
-  else {
-    const onResult = (error: Error | null, result: RangeResult | null): void => {
-      if (error !== null) retryOrFail(reader, operation, call, error, room);
-      else answerRange(reader, operation, result!, call, room);
-    };
-    store.range(rangeOptions(operation, maxBytes, growth), onResult, call);
-  }
+  const onResult = (error: Error | null, result: RangeResult | null): void => {
+    if (error !== null) retryOrFail(reader, operation, call, error, room);
+    else answerRange(reader, operation, result!, call, room);
+  };
+  store.range(rangeOptions(operation, maxBytes, growth), onResult, call);
 }
 
 /** If a snapshot has replaced the store meanwhile, reads the newer state instead. */

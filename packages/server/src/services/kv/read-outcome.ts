@@ -1,10 +1,11 @@
 /** Reads a range that is part of a larger answer: a txn's, or a chunk of a stream. */
 
 import type { RangeOperation } from '../../apply/operations.ts';
-import { isPage, rangeOptions, rangePageOptions, selectionOptions, shapeRange } from '../../apply/range.ts';
+import { isPage, rangeOptions, rangePageOptions, shapeRange, shapeRangeInSteps } from '../../apply/range.ts';
 import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import { type AnsweredCall, type Answers, NO_ROOM, type Room } from '../answers.ts';
+import { ownerOf } from '../auth/authorized-call.ts';
 import { type ReadContext, whenAdmitted } from '../read-context.ts';
 
 /**
@@ -38,7 +39,7 @@ function readNow(
   budget: RangeBudget | null,
   done: OutcomeDone,
 ): void {
-  const { member, answers, room, call } = context;
+  const { member, answers, room, scans, call } = context;
   const { store, limits } = member;
   const maxBytes = budget?.leftBytes ?? Math.min(limits.maxCallBytes, MAX_CHUNK_BYTES);
   const earlierBytes = budget?.heldBytes ?? 0;
@@ -57,20 +58,6 @@ function readNow(
       },
       call,
     );
-    return;
-  }
-  const selection = budget && selectionOptions(range, maxBytes, growth);
-  if (selection !== null) {
-    store.select(
-      selection,
-      (error, page) => {
-        if (page === null) return done(error, null);
-        budget?.chargeSelection(page);
-        const { count, more, revision } = page;
-        done(null, { kind: 'range', records: [], page, count, more, revision });
-      },
-      call,
-    );
   } else {
     store.range(
       rangeOptions(range, maxBytes, growth),
@@ -84,7 +71,10 @@ function readNow(
           return done(NO_ROOM, null);
         }
         budget?.charge(result);
-        done(null, shapeRange(range, result));
+        // Many records may take long to sort.
+        if (result.records.length > 1)
+          scans.run(shapeRangeInSteps(range, result), done, undefined, ownerOf(call));
+        else done(null, shapeRange(range, result));
       },
       call,
     );
