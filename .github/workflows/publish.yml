@@ -51,10 +51,13 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - name: Ask npm for its default registry
+        id: npm
+        run: echo "registry=$(npm config get registry)" >> "$GITHUB_OUTPUT"
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-          registry-url: https://registry.npmjs.org
+          registry-url: ${{ steps.npm.outputs.registry }}
       - name: Install and build, without the token
         run: node scripts/setup.mjs
       # Main may have moved on while the gate ran, which pnpm's checks of the branch would refuse.
