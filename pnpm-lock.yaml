@@ -546,9 +546,6 @@ importers:
 
   packages/proto:
     dependencies:
-      '@quorate/go-compat':
-        specifier: workspace:^
-        version: link:../go-compat
       protobufjs:
         specifier: ^8.8.1
         version: 8.8.1

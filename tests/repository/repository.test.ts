@@ -68,7 +68,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   'packages/bbolt': [],
   'packages/grpc-server': ['@quorate/runtime'],
   'packages/go-compat': [],
-  'packages/proto': ['@quorate/go-compat'],
+  'packages/proto': [],
   'packages/procedures': ['@quorate/proto'],
   'packages/client': ['@quorate/go-compat', '@quorate/procedures', '@quorate/proto', '@quorate/runtime'],
   'packages/adapters': [],

@@ -8,6 +8,8 @@
 import type { FlagSpecs, FlagValues } from './args/flags.ts';
 import type { Context } from './context.ts';
 
+export const PROGRAM = 'quoratectl';
+
 export interface CommandLine {
   readonly args: readonly string[];
   /** How many of `args` came before `--`; null if there was no `--`. */

@@ -7,9 +7,10 @@ import { ClientError } from '@quorate/client/core';
 import { similarNames } from '@quorate/go-compat/flags';
 import { FlagError, type FlagSpecs, FlagValues, overriding, parseFlags } from './args/flags.ts';
 import { describeEnvironment, globalFlags, withEnvironment } from './args/globals.ts';
-import { entries, PROGRAM } from './catalog/catalog.ts';
+import { entries, sections } from './catalog/catalog.ts';
 import { commandWords, find } from './catalog/find.ts';
-import { commandHelp, groupHelp, programHelp } from './catalog/help-text.ts';
+import { PROGRAM } from './command.ts';
+import { commandHelp, groupHelp, programHelp } from './commands/help.ts';
 import { connectionProblem } from './connection/reasons.ts';
 import { Context } from './context.ts';
 import { CommandError, callErrorText, ExitCode, systemErrorText } from './exit.ts';
@@ -62,7 +63,9 @@ async function dispatch(words: readonly string[], io: Io): Promise<number> {
     const [word] = parseFlags(words, globalFlags, false).args;
     if (word !== undefined) throw unknownCommand(word, entries, PROGRAM);
     const { given } = parsed(words, { ...globalFlags, ...PROGRAM_FLAGS }, '', io);
-    io.stdout(given.has('version') ? (await import('./commands/version.ts')).versionText() : programHelp());
+    io.stdout(
+      given.has('version') ? (await import('./commands/version.ts')).versionText() : programHelp(sections),
+    );
     return ExitCode.OK;
   }
   if (!('command' in found)) {

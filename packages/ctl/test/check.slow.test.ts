@@ -5,7 +5,7 @@ import { findEtcd, type ServerProcess, startEtcd } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { FlagValues } from '../src/args/flags.ts';
 import { globalFlags } from '../src/args/globals.ts';
-import { checks } from '../src/catalog/concurrency.ts';
+import { checks } from '../src/catalog/utility.ts';
 import type { CommandLine } from '../src/command.ts';
 import { checkDataScale, checkPerf, evaluatePerf, latencyStats } from '../src/commands/check.ts';
 import { Context } from '../src/context.ts';

@@ -15,10 +15,6 @@ export const limits = {
   clientSendBytes: 2 * 1024 * 1024,
   /** Largest gRPC message where no other limit applies. */
   maxMessageBytes: 2_147_483_647,
-  /** Committed entries that may wait to be applied before new proposals are refused. */
-  maxApplyBacklogEntries: 5_000,
-  /** Blob size of a snapshot stream. */
-  snapshotChunkBytes: 32 * 1024,
   /** Learners in one cluster (`--max-learners`). */
   maxLearners: 1,
   /** Backend quota when `--quota-backend-bytes` is 0. */

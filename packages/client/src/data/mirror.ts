@@ -12,11 +12,12 @@
  * must lie outside the prefix. The destination's user needs to read as well as write.
  */
 
-import { type Bytes, concatBytes, copyBytes, idOf } from '../base/bytes.ts';
+import { type Bytes, concatBytes, copyBytes } from '../base/bytes.ts';
 import { checkOptions, is, type Rules } from '../base/check-options.ts';
 import { allKeys, between, keyAfter, prefix as withPrefix } from '../base/range.ts';
 import { hasCode, throughOutages } from '../base/waiting.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { inBatches, type KeyWrite, toOp } from '../kv/batches.ts';
 import { absolute } from '../kv/key-prefix.ts';
 import { compare, op } from '../kv/txn.ts';
 
@@ -85,13 +86,13 @@ export async function* mirror(
   let mayUseFence = true;
   // An attempt that got no answer may still arrive. So each one holds only while neither its keys nor the
   // fence have been written since it was sent. The fence is needed because a deleted key has no revision.
-  const tryWrite = (changes: readonly Change[]) => {
+  const tryWrite = (changes: readonly KeyWrite[]) => {
     const unchanged = (key: Bytes) => compare.modRevision(key, '<', destinationRevision + 1);
     const fence = mayUseFence ? [absolute(unchanged(FENCE_KEY))] : [];
     return destination.kv
       .txn()
       .if(...[...fence, ...changes.map(({ key }) => unchanged(key))].slice(0, Math.max(1, maxTxnOps)))
-      .do(...changes.map(({ key, value }) => (value === null ? op.delete(key) : op.put(key, value))))
+      .do(...changes.map(toOp))
       .commit(call);
   };
   const raiseFence = async (): Promise<void> => {
@@ -99,7 +100,7 @@ export async function* mirror(
     const raising = destination.kv.txn().do(absolute(op.put(FENCE_KEY, '', { lease })));
     destinationRevision = (await raising.commit(call)).header.revision;
   };
-  const write = async (changes: readonly Change[]): Promise<void> => {
+  const write = async (changes: readonly KeyWrite[]): Promise<void> => {
     let isWritten = false;
     let attempts = 0;
     let answers = 0;
@@ -123,21 +124,24 @@ export async function* mirror(
 
   let next = options.revision ?? 0;
   if (next <= 0) {
-    const batch = new Batch(maxTxnOps);
-    let revision = 0;
-    for (let rest = selector, hasMore = true; hasMore;) {
-      const page = await patiently(() => source.kv.range(rest, { revision, limit: PAGE_KEYS, ...call }));
-      revision ||= page.header.revision;
-      hasMore = page.more;
-      if (hasMore) rest = between(keyAfter(page.kvs.at(-1)!.key), rest.end);
-      for (const { key, value } of page.kvs) {
-        const change = { key: rename(key), value };
-        if (!batch.fits(change)) yield await flush(batch, 0, write);
-        batch.add(change);
+    let [revision, copied] = [0, 0];
+    async function* readAll(): AsyncGenerator<KeyWrite> {
+      for (let rest = selector; ;) {
+        const page = await patiently(() => source.kv.range(rest, { revision, limit: PAGE_KEYS, ...call }));
+        revision ||= page.header.revision;
+        for (const { key, value } of page.kvs) yield { key: rename(key), value };
+        if (!page.more) break;
+        rest = between(keyAfter(page.kvs.at(-1)!.key), rest.end);
       }
+      next = revision + 1;
     }
-    yield await flush(batch, revision, write);
-    next = revision + 1;
+    for await (const batch of inBatches(readAll(), maxTxnOps, MAX_TXN_BYTES)) {
+      await write(batch);
+      copied += batch.length;
+      // Only the last batch comes after the end of the reading.
+      yield { revision: next > 0 ? revision : 0, keys: batch.length };
+    }
+    if (copied === 0) yield { revision, keys: 0 };
   }
   await using watch = source.watch(selector, {
     startRevision: next,
@@ -150,74 +154,16 @@ export async function* mirror(
   });
   for await (const { header, events } of watch) {
     if (events.length === 0 && header.revision >= next) yield { revision: header.revision, keys: 0 };
-    let revision = 0;
-    const batch = new Batch(maxTxnOps);
-    const written = new Set<string>();
-    for (const { type, kv } of events) {
-      const name = idOf(kv.key);
-      const change = { key: rename(kv.key), value: type === 'put' ? kv.value : null };
-      // Keep a revision in one transaction if possible. A transaction cannot write a key twice.
-      const full = !batch.fits(change) || written.has(name);
-      if (batch.size > 0 && (kv.modRevision !== revision || full)) {
+    for (const [revision, same] of Map.groupBy(events, ({ kv }) => kv.modRevision)) {
+      const changes = same.map(({ type, kv }) => ({
+        key: rename(kv.key),
+        value: type === 'put' ? kv.value : null,
+      }));
+      for await (const batch of inBatches(changes, maxTxnOps, MAX_TXN_BYTES)) {
+        await write(batch);
         // A revision that is split counts as copied only after its last part.
-        yield await flush(batch, kv.modRevision === revision ? revision - 1 : revision, write);
-        written.clear();
+        yield { revision: batch.at(-1) === changes.at(-1) ? revision : revision - 1, keys: batch.length };
       }
-      revision = kv.modRevision;
-      written.add(name);
-      batch.add(change);
     }
-    if (batch.size > 0) yield await flush(batch, revision, write);
-  }
-}
-
-async function flush(
-  batch: Batch,
-  revision: number,
-  write: (changes: readonly Change[]) => Promise<unknown>,
-): Promise<MirrorStep> {
-  const changes = batch.take();
-  if (changes.length > 0) await write(changes);
-  return { revision, keys: changes.length };
-}
-
-/** A put in the destination, or a deletion if the value is null. */
-interface Change {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | null;
-}
-
-/** The key is sent twice: in the condition and in the operation. */
-function sizeOf({ key, value }: Change): number {
-  return 2 * key.length + (value?.length ?? 0);
-}
-
-class Batch {
-  readonly #maxOps: number;
-  #changes: Change[] = [];
-  #bytes = 0;
-
-  constructor(maxOps: number) {
-    this.#maxOps = Math.max(1, maxOps);
-  }
-
-  get size(): number {
-    return this.#changes.length;
-  }
-
-  fits(change: Change): boolean {
-    return this.size === 0 || (this.size < this.#maxOps && this.#bytes + sizeOf(change) <= MAX_TXN_BYTES);
-  }
-
-  add(change: Change): void {
-    this.#changes.push(change);
-    this.#bytes += sizeOf(change);
-  }
-
-  take(): Change[] {
-    const changes = this.#changes;
-    this.#changes = [];
-    this.#bytes = 0;
-    return changes;
   }
 }

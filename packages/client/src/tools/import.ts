@@ -1,6 +1,4 @@
-/** Writes exported keys in transactions. Keys that are already as wanted are left alone. */
-import { limits } from '@quorate/proto';
-import { equalBytes, idOf } from '../base/bytes.ts';
+import { equalBytes } from '../base/bytes.ts';
 import { ClientError } from '../base/errors.ts';
 import type { KeyValue } from '../base/response.ts';
 import type { RootKeyspace } from '../keyspace/keyspace.ts';
@@ -89,28 +87,6 @@ export class Importer {
       .commit();
     return succeeded;
   }
-}
-
-/** Groups keys into what one transaction can write: limited in number and size, and no key twice. */
-export async function* importBatches(
-  keys: AsyncIterable<ExportedKey> | Iterable<ExportedKey>,
-  maxOps: number,
-): AsyncGenerator<ExportedKey[]> {
-  const batch = new Map<string, ExportedKey>();
-  let bytes = 0;
-  for await (const exported of keys) {
-    const name = idOf(exported.key);
-    const size = exported.key.length + exported.value.length;
-    const isFull = batch.size === maxOps || bytes + size > limits.maxRequestBytes / 2;
-    if (batch.size > 0 && (isFull || batch.has(name))) {
-      yield [...batch.values()];
-      batch.clear();
-      bytes = 0;
-    }
-    batch.set(name, exported);
-    bytes += size;
-  }
-  if (batch.size > 0) yield [...batch.values()];
 }
 
 async function readStored(

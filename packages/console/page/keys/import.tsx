@@ -3,7 +3,7 @@ import {
   type ExportedKey,
   Importer,
   type ImportStep,
-  importBatches,
+  inBatches,
   leaseName,
   parseExportLine,
 } from '@quorate/client/tools';
@@ -102,7 +102,7 @@ async function planOf(keys: readonly ExportedKey[], { signal, report }: Progress
   }
 
   let done = 0;
-  for await (const batch of importBatches(keys, limits.maxTxnOps)) {
+  for await (const batch of inBatches(keys, limits.maxTxnOps)) {
     await add(batch);
     done += batch.length;
     report(`${count(done)} / ${count(keys.length)}`);

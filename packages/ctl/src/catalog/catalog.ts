@@ -2,18 +2,18 @@
 
 import type { FlagSpecs } from '../args/flags.ts';
 import type { Command, CommandGroup, Section } from '../command.ts';
+import { PROGRAM } from '../command.ts';
 import { delFlags, getFlags, putFlags } from '../commands/kv-flags.ts';
 import { watchFlags } from '../commands/watch-flags.ts';
 import { authentication } from './auth.ts';
 import { leadership, memberChanges } from './cluster.ts';
-import { checks, completion, concurrency, mirrors } from './concurrency.ts';
+import { concurrency } from './concurrency.ts';
 import { everyday } from './everyday.ts';
 import { limits } from './limits.ts';
 import { offlineCommands, snapshotCommands } from './offline.ts';
 import { recipes } from './recipes.ts';
 import { settings } from './settings.ts';
-
-export const PROGRAM = 'quoratectl';
+import { checks, mirrors } from './utility.ts';
 
 const cluster: FlagSpecs = {
   cluster: { type: 'bool', default: 'false', help: 'use all endpoints from the cluster member list' },
@@ -270,13 +270,24 @@ const offline: readonly (Command | CommandGroup)[] = [
 
 const utility: readonly (Command | CommandGroup)[] = [
   checks,
-  completion,
+  {
+    name: 'completion',
+    wholeNameOnly: true,
+    usage: '[bash|zsh|fish|powershell]',
+    summary: 'Generates a completion script for the given shell',
+    description:
+      'It serves quoratectl and ctl, and also completes keys, except in PowerShell.\n' +
+      'For bash: `source <(ctl completion bash)`. The same goes for zsh, after `compinit`.\n' +
+      'For fish: `ctl completion fish | source`.',
+    flags: {},
+    load: async () => (await import('../commands/completion.ts')).completion(entries),
+  },
   {
     name: 'help',
     usage: '[command]',
     summary: 'Help about any command',
     flags: {},
-    load: async () => (await import('./help.ts')).help,
+    load: async () => (await import('../commands/help.ts')).help(sections),
   },
   ...mirrors,
   {
@@ -284,7 +295,7 @@ const utility: readonly (Command | CommandGroup)[] = [
     usage: '',
     summary: 'Prints the flags that every command takes',
     flags: {},
-    load: async () => (await import('./help.ts')).options,
+    load: async () => (await import('../commands/help.ts')).options,
   },
   {
     name: 'version',

@@ -5,7 +5,7 @@ import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import * as fields from '../output/fields.ts';
-import { messageToJson } from '../output/json.ts';
+import { encodings } from '../output/report.ts';
 import { alarmName } from './endpoint.ts';
 
 const { Alarm } = services['etcdserverpb.Maintenance'];
@@ -34,7 +34,7 @@ export const disarm: Run = async (context, { args }) => {
 function print(context: Context, response: wire.AlarmResponse): void {
   context.print({
     simple: () => response.alarms.map((one) => `memberID:${one.memberID} alarm:${alarmName(one.alarm)}\n`),
-    json: () => messageToJson(wire.AlarmResponse.typeName, response),
+    ...encodings(wire.AlarmResponse, response),
     fields: (format) =>
       fields.header(response.header, format) +
       response.alarms
@@ -44,6 +44,5 @@ function print(context: Context, response: wire.AlarmResponse): void {
             `${fields.field('AlarmType', alarmName(one.alarm))}\n`,
         )
         .join(''),
-    protobuf: () => wire.AlarmResponse.encode(response),
   });
 }

@@ -4,7 +4,9 @@ import { parseSizeBytes, ValueError } from '@quorate/go-compat/flags';
 import type { FlagValues } from '../args/flags.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
+import type { Json } from '../output/json.ts';
 import { checkFormat } from '../output/report.ts';
+import { drawTable, type Table } from '../output/table.ts';
 import { formatBytes } from '../text/go-values.ts';
 
 export function countFlag(flags: FlagValues, name: string): number {
@@ -46,4 +48,13 @@ export async function onQuorate<T>(
       `this server has no ${missing}: they need Quorate ${release} or later`,
     );
   }
+}
+
+/** The format `simple` has the table too, unless it has no rows. */
+export function printTable(context: Context, table: Table, json: Json): void {
+  context.print({
+    simple: () => (table.rows.length === 0 ? [] : [drawTable(table)]),
+    json: () => json,
+    table: () => table,
+  });
 }

@@ -4,7 +4,7 @@ import { type Client, ClientError } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import type { Io } from '../io/io.ts';
-import { readLine } from '../io/stdin.ts';
+import { isConfirmed } from '../io/stdin.ts';
 import { onQuorate } from './bounds.ts';
 import { MISSING, nameOf, nextStepOf } from './cert.ts';
 
@@ -46,8 +46,7 @@ async function finish(io: Io, certificates: Client['certificates'], force: boole
     const refusal = `${nameOf(error.message)}.\n`;
     if (!io.terminal?.stderr)
       throw new CommandError(ExitCode.ERROR, `${refusal}Restart them with new certificates, or add --yes`);
-    io.stderr(`Warning: ${refusal}Finish all the same? [y/N] `);
-    if (!/^y(es)?$/i.test((await readLine(io.stdin)).trim()))
+    if (!(await isConfirmed(io, `Warning: ${refusal}Finish all the same?`)))
       throw new CommandError(ExitCode.ERROR, 'the rotation is still unfinished');
     await certificates.finishRotation({ force: true });
   }

@@ -2,22 +2,17 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  type Certificate,
-  type CertificateAuthority,
-  isUnsupported,
-  type RevocationTarget,
-} from '@quorate/client/core';
+import type { Certificate, CertificateAuthority, RevocationTarget } from '@quorate/client/core';
 import { parseCertificates } from '@quorate/go-compat/tls';
 import type { UserCertificate } from '@quorate/offline';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { displayLine } from '../output/display.ts';
-import { drawTable, type Table } from '../output/table.ts';
+import type { Table } from '../output/table.ts';
 import { setupDirectoryOf } from '../program/setup-directory.ts';
 import { encodeRaw } from '../text/raw-text.ts';
-import { onQuorate } from './bounds.ts';
+import { onQuorate, printTable } from './bounds.ts';
 import { offline } from './offline.ts';
 
 export const MISSING = 'register of certificates';
@@ -54,8 +49,8 @@ export const issue: Run = async (context, { args, flags }) => {
   context.io.stdout(`--cacert ${pathOf('ca')} --cert ${pathOf('cert')} --key ${pathOf('key')}\n`);
 };
 
-const hasKey = (folder: string): boolean => existsSync(join(folder, 'pki', 'client-ca.key'));
-const isCopyOfSecret = (folder: string): boolean => hasKey(folder) && !existsSync(join(folder, 'endpoint'));
+const isCopyOfSecret = (folder: string): boolean =>
+  existsSync(join(folder, 'pki', 'client-ca.key')) && !existsSync(join(folder, 'endpoint'));
 
 /** Whether the file is what this same command wrote a moment ago, and still counts. */
 async function wasJustIssued(
@@ -74,26 +69,19 @@ async function wasJustIssued(
   return alike.length > 0 && alike.every((each) => !each.isRevoked && each.authority === authority?.id);
 }
 
-/**
- * The folder's own key signs if no cluster can: the folder is a copy of the chart's Secret, or the member is
- * too old.
- */
+/** In a copy of the chart's Secret, the folder's own key signs. */
 async function certificateFor(context: Context, user: string, validityMs: number): Promise<UserCertificate> {
   const folder = setupDirectoryOf(context.io.env) ?? '';
-  const signHere = (): Promise<UserCertificate> =>
-    offline((tools) => tools.issueUserCertificate(folder, user, validityMs));
-  if (isCopyOfSecret(folder)) return signHere();
+  if (isCopyOfSecret(folder)) return offline((tools) => tools.issueUserCertificate(folder, user, validityMs));
   const { publicKey, privateKey: key } = generateKeyPairSync('ec', {
     namedCurve: 'P-256',
     publicKeyEncoding: { type: 'spki', format: 'pem' },
     privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
   });
-  return onQuorate(context, MISSING, ({ certificates }) =>
-    certificates.issue(user, publicKey, validityMs).then(
-      (issued) => ({ ...issued, key }),
-      (error: unknown) => (hasKey(folder) && isUnsupported(error) ? signHere() : Promise.reject(error)),
-    ),
+  const issued = await onQuorate(context, MISSING, (client) =>
+    client.certificates.issue(user, publicKey, validityMs),
   );
+  return { ...issued, key };
 }
 
 export const list: Run = async (context, { args }) => {
@@ -174,9 +162,8 @@ function print(
     ),
   };
   const waitingMembers = authority?.waitingMembers.map((id) => id.toString(16)) ?? [];
-  context.print({
-    simple: () => (rows.length === 0 ? [] : [drawTable(table)]),
-    json: () => ({ certificates: rows, ...(authority && { authority: { ...authority, waitingMembers } }) }),
-    table: () => table,
+  printTable(context, table, {
+    certificates: rows,
+    ...(authority && { authority: { ...authority, waitingMembers } }),
   });
 }

@@ -7,6 +7,7 @@
  * What was written is deleted again. Texts, loads and limits are etcdctl's.
  */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type TlsOptions, prefix as withPrefix } from '@quorate/client/core';
 import { metricSeries } from '@quorate/client/tools';
 import type { CommandLine, Run } from '../command.ts';
@@ -74,7 +75,7 @@ export async function checkPerf(context: Context, line: CommandLine, load: PerfL
       // Writes are spaced evenly to hold the target rate.
       const dueMs = startMs + (sent++ * 1000) / load.writesPerSec;
       const waitMs = dueMs - performance.now();
-      if (waitMs > 0) await pause(waitMs);
+      if (waitMs > 0) await sleep(waitMs);
       const key = Buffer.concat([prefix, randomBytes(PERF_KEY_BYTES)]);
       const beganMs = performance.now();
       try {
@@ -217,15 +218,11 @@ async function runClients(
   clients: number,
   work: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const { signal, stop } = interruption(context);
-  await Promise.all(Array.from({ length: clients }, () => work(signal))).finally(stop);
-  if (!signal.aborted) return;
+  using interrupt = interruption(context);
+  await Promise.all(Array.from({ length: clients }, () => work(interrupt.signal)));
+  if (!interrupt.signal.aborted) return;
   await client.kv.delete(withPrefix(prefix), NO_LIMIT);
   throw new CommandError(ExitCode.INTERRUPTED, '');
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 function count(errors: Map<string, number>, text: string): void {

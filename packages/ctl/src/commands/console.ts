@@ -1,7 +1,7 @@
 /** console: serves the web console on loopback, with this command's endpoints and credentials. */
 import { X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
 import type { ConnectOptions } from '@quorate/client/core';
+import { untilAborted } from '@quorate/client/tools';
 import type { Run } from '../command.ts';
 import { readMetrics } from '../connection/metrics.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
@@ -25,15 +25,11 @@ export const serveConsole: Run = async (context, { args, flags }) => {
     user: userOf(connect),
     readMetrics: (url) => readMetrics(url, connect.tls),
   });
-  const { signal, stop } = interruption(context);
-  try {
-    context.io.stdout(`${proxy.url}\n`);
-    context.io.stderr('Open this address, and keep it to yourself: it has your rights. Ctrl-C ends it.\n');
-    if (!signal.aborted) await once(signal, 'abort');
-  } finally {
-    stop();
-    await proxy.close();
-  }
+  using interrupt = interruption(context);
+  context.io.stdout(`${proxy.url}\n`);
+  context.io.stderr('Open this address, and keep it to yourself: it has your rights. Ctrl-C ends it.\n');
+  await untilAborted(interrupt.signal);
+  await proxy.close();
 };
 
 /** The console's package is optional, so that the command line alone stays small. */

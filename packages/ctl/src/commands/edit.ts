@@ -9,8 +9,8 @@ import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode, exitStatusText } from '../exit.ts';
 import { survivingSignals } from '../io/interrupt.ts';
-import { startProgram } from '../io/start-program.ts';
-import { readLine } from '../io/stdin.ts';
+import { startProgram } from '../io/program.ts';
+import { isConfirmed } from '../io/stdin.ts';
 import { displayLine, displayLines } from '../output/display.ts';
 import { painter } from '../output/terminal.ts';
 import { encodeRaw } from '../text/raw-text.ts';
@@ -42,7 +42,8 @@ export const edit: Run = async (context, { args }) => {
     keepsFile = after !== toText(before);
     if (!keepsFile) return context.io.stdout('No changes\n');
     const doubt = doubtAbout(toText(before), after);
-    if (doubt !== null) await confirm(context, doubt);
+    if (doubt !== null && !(await isConfirmed(context.io, `${displayLine(toBytes(doubt))}\nSave it anyway?`)))
+      throw new CommandError(ExitCode.ERROR, 'nothing was saved');
     await save(context, client, key, original, toBytes(after));
     keepsFile = false;
     context.io.stdout('OK\n');
@@ -71,13 +72,6 @@ async function runEditor(context: Context, file: string): Promise<void> {
 
 function isText(bytes: Uint8Array): boolean {
   return isUtf8(bytes) && !bytes.includes(0);
-}
-
-/** @throws CommandError unless the user says yes */
-async function confirm({ io }: Context, doubt: string): Promise<void> {
-  io.stderr(`${displayLine(toBytes(doubt))}\nSave it anyway? [y/N] `);
-  if (!/^\s*y(es)?\s*$/i.test(await readLine(io.stdin)))
-    throw new CommandError(ExitCode.ERROR, 'nothing was saved');
 }
 
 async function save(

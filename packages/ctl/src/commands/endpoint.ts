@@ -1,5 +1,5 @@
-/** endpoint health, status and hashkv. Each endpoint is queried through its own client. */
-import { ClientError } from '@quorate/client/core';
+import type { Client } from '@quorate/client/core';
+import { hasCode } from '@quorate/client/tools';
 import * as wire from '@quorate/proto';
 import { AlarmType, services } from '@quorate/proto';
 import type { CommandLine, Run } from '../command.ts';
@@ -67,7 +67,7 @@ async function probe(context: Context, endpoint: string): Promise<Health> {
   let took = '';
   try {
     await client.kv.get('health').catch((failure: unknown) => {
-      if (!(failure instanceof ClientError) || failure.code !== 'PERMISSION_DENIED') throw failure;
+      if (!hasCode(failure, 'PERMISSION_DENIED')) throw failure;
     });
     took = formatDuration(performance.now() - start);
     error = await alarmText(client);
@@ -78,7 +78,7 @@ async function probe(context: Context, endpoint: string): Promise<Health> {
   return { endpoint, healthy: error === '', took, error };
 }
 
-async function alarmText(client: Awaited<ReturnType<Context['client']>>): Promise<string> {
+async function alarmText(client: Client): Promise<string> {
   try {
     const alarms = await client.maintenance.alarms();
     if (alarms.length === 0) return '';
@@ -228,7 +228,7 @@ function answersJson(
 export async function queryEndpoints<T>(
   context: Context,
   line: CommandLine,
-  ask: (client: Awaited<ReturnType<Context['client']>>) => Promise<T>,
+  ask: (client: Client) => Promise<T>,
 ): Promise<Answers<T>> {
   const endpoints = await endpointsOf(context, line);
   const result: Answers<T> = { answers: [], failures: [] };

@@ -1,5 +1,6 @@
 /** `import --prune`: deletes the keys under a prefix that the file lacks. */
 import { type Client, compare, type KeyValue, op, prefix } from '@quorate/client/core';
+import { inBatches } from '@quorate/client/tools';
 import type { Listing } from '../output/listing.ts';
 import { listChange } from './diff.ts';
 
@@ -52,11 +53,9 @@ export async function deleteSurplus(
   surplus: AsyncIterable<KeyValue>,
   maxOps: number,
 ): Promise<number> {
-  const batch: KeyValue[] = [];
   let count = 0;
-  for await (const kv of surplus)
-    if (batch.push(kv) === maxOps) count += await deleteUnchanged(client, batch.splice(0));
-  return batch.length === 0 ? count : count + (await deleteUnchanged(client, batch));
+  for await (const batch of inBatches(surplus, maxOps)) count += await deleteUnchanged(client, batch);
+  return count;
 }
 
 /** @returns how many of the keys were deleted. One that has changed since it was read stays. */

@@ -4,7 +4,7 @@ import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { Importer, type ImportStep, importBatches } from '@quorate/client/tools';
+import { Importer, type ImportStep, inBatches } from '@quorate/client/tools';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
@@ -62,7 +62,7 @@ async function importFile(context: Context, path: string, options: ImportOptions
   const importer = new Importer(client);
   const counts = { added: 0, changed: 0, unchanged: 0 };
   let done = 0;
-  for await (const batch of importBatches(readExportFile(path, name), maxOps)) {
+  for await (const batch of inBatches(readExportFile(path, name), maxOps)) {
     try {
       const steps = await importer.plan(batch);
       for (const step of steps) {

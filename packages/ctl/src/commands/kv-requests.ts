@@ -137,7 +137,8 @@ export function keyRange(
   args: readonly string[],
   flags: FlagValues,
 ): { key: Uint8Array; rangeEnd: Uint8Array } {
-  const [prefix, fromKey] = [flags.bool('prefix'), flags.bool('from-key')];
+  // `watch` does not declare `--from-key`.
+  const [prefix, fromKey] = [flags.bool('prefix'), flags.has('from-key') && flags.bool('from-key')];
   const key = encodeRaw(args[0] ?? '');
   if (args.length > 1) {
     if (prefix || fromKey)

@@ -1,11 +1,12 @@
 /** get, put, del and compaction. */
+
+import { buffer } from 'node:stream/consumers';
 import { type Client, rangePages } from '@quorate/client/core';
 import { type Init, type RangeRequest, RangeResponse, services } from '@quorate/proto';
 import { revisionAt, timeFlag } from '../args/at-time.ts';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { readAll } from '../io/stdin.ts';
 import { deleteReport, putReport } from '../output/kv.ts';
 import { printRange } from '../output/range.ts';
 import { parseInt64 } from '../text/go-values.ts';
@@ -65,7 +66,7 @@ export const put: Run = async (context, { args, flags }) => {
   if (flags.has('ttl') && flags.int('ttl') < 1n) throw badArgs('--ttl must be at least 1 second');
   if (flags.has('ttl') && (flags.has('lease') || flags.bool('ignore-lease')))
     throw badArgs('`--ttl` cannot be set with `--lease` or `--ignore-lease`, choose one');
-  const request = await putRequest(args, flags, () => readAll(context.io.stdin));
+  const request = await putRequest(args, flags, () => buffer(context.io.stdin));
   const client = await context.quickClient();
   const lease = flags.has('ttl') ? (await client.lease.grant(Number(flags.int('ttl')))).id : request.lease;
   context.print(putReport(await client.call(KV.Put, { ...request, lease }, 'write')));

@@ -4,7 +4,7 @@ import { DowngradeRequest_DowngradeAction as Action, services } from '@quorate/p
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
-import { messageToJson } from '../output/json.ts';
+import { encodings } from '../output/report.ts';
 import { hex, parseUint64 } from '../text/go-values.ts';
 
 const { MoveLeader, Status, Downgrade } = services['etcdserverpb.Maintenance'];
@@ -26,8 +26,7 @@ export const moveLeader: Run = async (context, { args }) => {
     const response = await client.call(MoveLeader, { targetID: target }, 'write');
     context.print({
       simple: () => [`Leadership transferred from ${hex(leader)} to ${hex(target)}\n`],
-      json: () => messageToJson(wire.MoveLeaderResponse.typeName, response),
-      protobuf: () => wire.MoveLeaderResponse.encode(response),
+      ...encodings(wire.MoveLeaderResponse, response),
     });
     return;
   }
@@ -51,8 +50,7 @@ const downgrade =
     const response = await client.call(Downgrade, { action, version }, 'write');
     context.print({
       simple: () => [`Downgrade ${name} success, cluster version ${response.version}\n`],
-      json: () => messageToJson(wire.DowngradeResponse.typeName, response),
-      protobuf: () => wire.DowngradeResponse.encode(response),
+      ...encodings(wire.DowngradeResponse, response),
     });
   };
 

@@ -1,5 +1,5 @@
-/** lease grant, revoke, timetolive, list, keep-alive. */
-import { ClientError } from '@quorate/client/core';
+import type { Renewal } from '@quorate/client/core';
+import { hasCode } from '@quorate/client/tools';
 import * as wire from '@quorate/proto';
 import { type LeaseKeepAliveResponse, services } from '@quorate/proto';
 import type { Run } from '../command.ts';
@@ -7,7 +7,8 @@ import { connectionProblem } from '../connection/reasons.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
-import { join, type Report } from '../output/report.ts';
+import { wireHeader } from '../output/kv.ts';
+import { encodings, join, type Report } from '../output/report.ts';
 import { hex, parseInt64 } from '../text/go-values.ts';
 
 const Lease = services['etcdserverpb.Lease'];
@@ -51,9 +52,8 @@ export const revoke: Run = async (context, { args }) => {
     );
   context.print({
     simple: () => [`lease ${hex(id, 16)} revoked\n`],
-    json: () => messageToJson(wire.LeaseRevokeResponse.typeName, response),
+    ...encodings(wire.LeaseRevokeResponse, response),
     fields: (format) => fields.header(response.header, format),
-    protobuf: () => wire.LeaseRevokeResponse.encode(response),
   });
 };
 
@@ -120,9 +120,8 @@ export const keepAlive: Run = async (context, { args, flags }) => {
     for await (const renewal of client.lease.keepAlive(id)) context.print(keepAliveReport(id, renewal));
   } catch (error) {
     // A missing lease and a missed deadline both mean that the lease has ended. Other errors are failures.
-    const over =
-      error instanceof ClientError && ['LEASE_NOT_FOUND', 'DEADLINE_EXCEEDED'].includes(error.code);
-    if (!over) return fail(ExitCode.BAD_CONNECTION, callErrorText(error), error);
+    if (!hasCode(error, 'LEASE_NOT_FOUND', 'DEADLINE_EXCEEDED'))
+      return fail(ExitCode.BAD_CONNECTION, callErrorText(error), error);
     // etcdctl's sentence alone would send the reader looking for who revoked the lease.
     const problem = connectionProblem(error);
     if (problem !== '') context.io.stderr(`Warning: ${problem}\n`);
@@ -132,10 +131,9 @@ export const keepAlive: Run = async (context, { args, flags }) => {
     context.io.stdout(`lease ${hex(id, 16)} expired or revoked.\n`);
 };
 
-function keepAliveReport(id: bigint, renewal: { header: LeaseHeader; ttlSec: number }): Report {
-  const { clusterId, memberId, revision, raftTerm } = renewal.header;
+function keepAliveReport(id: bigint, renewal: Renewal): Report {
   const response: LeaseKeepAliveResponse = {
-    header: { clusterId, memberId, revision: BigInt(revision), raftTerm: BigInt(raftTerm) },
+    header: wireHeader(renewal.header),
     ID: id,
     TTL: BigInt(renewal.ttlSec),
   };
@@ -148,13 +146,6 @@ function keepAliveReport(id: bigint, renewal: { header: LeaseHeader; ttlSec: num
       fields.field('TTL', response.TTL),
     protobuf: () => wire.LeaseKeepAliveResponse.encode(response),
   };
-}
-
-interface LeaseHeader {
-  readonly clusterId: bigint;
-  readonly memberId: bigint;
-  readonly revision: number;
-  readonly raftTerm: number;
 }
 
 /** etcdctl flattens the header's fields into lease responses. */

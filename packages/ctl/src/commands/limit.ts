@@ -4,9 +4,9 @@ import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import { displayLine } from '../output/display.ts';
-import { drawTable, type Table } from '../output/table.ts';
+import type { Table } from '../output/table.ts';
 import { encodeRaw } from '../text/raw-text.ts';
-import { countFlag, onQuorate, sizeFlag, sizeText } from './bounds.ts';
+import { countFlag, onQuorate, printTable, sizeFlag, sizeText } from './bounds.ts';
 
 const MISSING = 'limits for users';
 
@@ -68,9 +68,5 @@ function print(context: Context, found: readonly (UserLimit | null)[]): void {
       bound(maxLeases, `${leases} of ${maxLeases}`),
     ]),
   };
-  context.print({
-    simple: () => (limits.length === 0 ? [] : [drawTable(table)]),
-    json: () => ({ limits: limits.map((limit) => ({ ...limit })) }),
-    table: () => table,
-  });
+  printTable(context, table, { limits: limits.map((limit) => ({ ...limit })) });
 }

@@ -14,15 +14,17 @@ import {
   openLeaseSession,
   lock as takeLock,
 } from '@quorate/client/core';
+import { untilAborted } from '@quorate/client/tools';
 import * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { interruption, survivingSignals } from '../io/interrupt.ts';
+import { runProgram } from '../io/program.ts';
+import { wireKeyValue } from '../output/kv.ts';
 import { printRange } from '../output/range.ts';
 import { encodeRaw } from '../text/raw-text.ts';
-import { runCommand } from './run-command.ts';
 
 const { Range } = services['etcdserverpb.KV'];
 
@@ -30,28 +32,24 @@ export const lock: Run = async (context, { args, flags }) => {
   const [name, ...command] = args;
   if (name === undefined) throw badArgs('lock takes a lock name argument and an optional command to execute');
   const client = await context.client();
-  const interrupt = interruption(context);
-  try {
-    await using session = await openSession(client, Number(flags.int('ttl')));
-    const held = await takeLock(session, encodeRaw(name), { signal: interrupt.signal }).catch(failed);
-    if (command.length > 0) {
-      // Without this process the lock would expire while the command runs on.
-      const result = await survivingSignals(context, () =>
-        runCommand(context, command, lockVariables(held), held.signal),
-      );
-      // The command has run under the lock. Calling that a failure would make a script repeat it.
-      await release(held, (error) =>
-        context.io.stderr(`Warning: the lock stays until its lease ends: ${callErrorText(error)}\n`),
-      );
-      if (result.code !== 0) throw new CommandError(result.code, result.text);
-      return;
-    }
-    if (!(await show(context, client, held.key))) throw new CommandError(ExitCode.ERROR, 'lock lost on init');
-    await until(held.signal, interrupt.signal);
-    await release(held, failed);
-  } finally {
-    interrupt.stop();
+  using interrupt = interruption(context);
+  await using session = await openSession(client, Number(flags.int('ttl')));
+  const held = await takeLock(session, encodeRaw(name), { signal: interrupt.signal }).catch(failed);
+  if (command.length > 0) {
+    // Without this process the lock would expire while the command runs on.
+    const result = await survivingSignals(context, () =>
+      runProgram(context.io, command, lockVariables(held), { lost: held.signal }),
+    );
+    // The command has run under the lock. Calling that a failure would make a script repeat it.
+    await release(held, (error) =>
+      context.io.stderr(`Warning: the lock stays until its lease ends: ${callErrorText(error)}\n`),
+    );
+    if (result.code !== 0) throw new CommandError(result.code, result.text);
+    return;
   }
+  if (!(await show(context, client, held.key))) throw new CommandError(ExitCode.ERROR, 'lock lost on init');
+  await untilAborted(AbortSignal.any([held.signal, interrupt.signal]));
+  await release(held, failed);
 };
 
 /** Fails if the lock was not held to the end. A loss since the last renewal shows only when unlocking. */
@@ -68,13 +66,9 @@ export const elect: Run = async (context, { args, flags }) => {
   if (proposal === undefined && !listen) throw badArgs('no proposal argument but -l not set');
   if (proposal !== undefined && listen) throw badArgs('proposal given but -l is set');
   const client = await context.client();
-  const interrupt = interruption(context);
-  try {
-    if (proposal === undefined) await follow(context, client, name, interrupt.signal);
-    else await lead(context, client, { name, proposal }, interrupt.signal);
-  } finally {
-    interrupt.stop();
-  }
+  using interrupt = interruption(context);
+  if (proposal === undefined) await follow(context, client, name, interrupt.signal);
+  else await lead(context, client, { name, proposal }, interrupt.signal);
 };
 
 async function lead(
@@ -86,7 +80,7 @@ async function lead(
   await using session = await openSession(client, SESSION_TTL_SEC);
   const leadership = await campaign(session, encodeRaw(name), encodeRaw(proposal), { signal }).catch(failed);
   await show(context, client, leadership.key);
-  await until(leadership.signal, signal);
+  await untilAborted(AbortSignal.any([leadership.signal, signal]));
   if (leadership.signal.aborted)
     throw new CommandError(ExitCode.ERROR, 'elect: session expired', { cause: session.loss });
   await leadership.resign().catch(failed);
@@ -98,14 +92,11 @@ async function follow(context: Context, client: Client, name: string, signal: Ab
     await client.cluster.memberList({ serializable: true, signal });
     for await (const leader of observe(client, encodeRaw(name), { signal })) {
       const header = { clusterId: 0n, memberId: 0n, revision: BigInt(leader.modRevision), raftTerm: 0n };
-      const { key, value, lease } = leader;
-      const [createRevision, modRevision, version] = [
-        leader.createRevision,
-        leader.modRevision,
-        leader.version,
-      ].map(BigInt) as [bigint, bigint, bigint];
-      const kv = { key, value, createRevision, modRevision, version, lease };
-      await printRange(context, [{ ...wire.RangeResponse.empty(), header, kvs: [kv], count: 1n }], false);
+      await printRange(
+        context,
+        [{ ...wire.RangeResponse.empty(), header, kvs: [wireKeyValue(leader)], count: 1n }],
+        false,
+      );
     }
   } catch (error) {
     if (signal.aborted) return;
@@ -133,14 +124,6 @@ async function show(context: Context, client: Client, key: Uint8Array): Promise<
   if (response.kvs.length === 0) return false;
   await printRange(context, [response], false);
   return true;
-}
-
-function until(...signals: readonly AbortSignal[]): Promise<void> {
-  const any = AbortSignal.any([...signals]);
-  return new Promise((resolve) => {
-    if (any.aborted) resolve();
-    else any.addEventListener('abort', () => resolve(), { once: true });
-  });
 }
 
 function lockVariables({ key, revision }: HeldLock): Record<string, string> {

@@ -23,7 +23,7 @@ export const makeMirror: Run = async (context, line) => {
   const options = await otherClusterOptions(context.io, endpoint, flags, 'dest', 'Destination Password: ');
   const destination = await context.connect(options, { login: true });
   const source = await context.client();
-  const interrupt = interruption(context);
+  using interrupt = interruption(context);
   let total = 0;
   using progress = new Progress(context.io, 'Mirroring');
   const print = (): void => {
@@ -54,7 +54,6 @@ export const makeMirror: Run = async (context, line) => {
       throw new CommandError(ExitCode.ERROR, callErrorText(error), { cause: error });
   } finally {
     clearInterval(timer);
-    interrupt.stop();
   }
   // Unlike etcdctl, also print the final total.
   print();

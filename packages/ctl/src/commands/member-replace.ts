@@ -16,8 +16,9 @@
  * Run again after an interruption, it skips the steps that are done (`member-replace-progress.ts`).
  */
 
-import { ClientError } from '@quorate/client/core';
-import { metricSeries, startEnvironment } from '@quorate/client/tools';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, ClientError } from '@quorate/client/core';
+import { hasCode, metricSeries, startEnvironment } from '@quorate/client/tools';
 import type * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
@@ -31,8 +32,6 @@ import { addCommand, lacksVoter, progressOf } from './member-replace-progress.ts
 
 const { MemberAdd, MemberRemove, MemberPromote } = services['etcdserverpb.Cluster'];
 const { Status } = services['etcdserverpb.Maintenance'];
-
-type Client = Awaited<ReturnType<Context['client']>>;
 
 const PEER_URL = /^(https?:\/\/[^/]+:\d+|unixs?:\/\/.+)$/;
 /** Ids are random 64-bit numbers, so a shorter word is a name. */
@@ -110,10 +109,9 @@ async function addWhenHealthy(client: Client, peerURLs: readonly string[]): Prom
     try {
       return await client.call(MemberAdd, { peerURLs: [...peerURLs], isLearner: true }, 'write');
     } catch (error) {
-      const settles = error instanceof ClientError && error.code === 'UNHEALTHY_CLUSTER';
-      if (!settles || performance.now() > untilMs) throw error;
+      if (!hasCode(error, 'UNHEALTHY_CLUSTER') || performance.now() > untilMs) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, SETTLE_PAUSE_MS));
+    await sleep(SETTLE_PAUSE_MS);
   }
 }
 
@@ -202,47 +200,29 @@ async function statusOf(context: Context, member: wire.Member): Promise<wire.Sta
 }
 
 async function promoteWhenReady(context: Context, client: Client, id: bigint, waitMs: number): Promise<void> {
-  const interrupt = interruption(context);
+  using interrupt = interruption(context);
   const untilMs = performance.now() + waitMs;
-  try {
-    for (;;) {
-      try {
-        await client.call(MemberPromote, { ID: id }, 'write');
-        return;
-      } catch (error) {
-        // An earlier attempt may have succeeded without an answer.
-        if (error instanceof ClientError && error.code === 'MEMBER_NOT_LEARNER') return;
-        const waits = error instanceof ClientError && !PERMANENT_ERRORS.has(error.code);
-        if (!waits) throw error;
-        if (interrupt.signal.aborted || performance.now() + PROMOTE_PAUSE_MS > untilMs) {
-          throw new CommandError(
-            ExitCode.ERROR,
-            `the new member has not caught up yet (${callErrorText(error)}): it stays a learner; ` +
-              `later run 'quoratectl member promote ${hex(id)}'`,
-            { cause: error },
-          );
-        }
+  for (;;) {
+    try {
+      await client.call(MemberPromote, { ID: id }, 'write');
+      return;
+    } catch (error) {
+      // An earlier attempt may have succeeded without an answer.
+      if (error instanceof ClientError && error.code === 'MEMBER_NOT_LEARNER') return;
+      const waits = error instanceof ClientError && !PERMANENT_ERRORS.has(error.code);
+      if (!waits) throw error;
+      if (interrupt.signal.aborted || performance.now() + PROMOTE_PAUSE_MS > untilMs) {
+        throw new CommandError(
+          ExitCode.ERROR,
+          `the new member has not caught up yet (${callErrorText(error)}): it stays a learner; ` +
+            `later run 'quoratectl member promote ${hex(id)}'`,
+          { cause: error },
+        );
       }
-      await pause(PROMOTE_PAUSE_MS, interrupt.signal);
     }
-  } finally {
-    interrupt.stop();
+    await sleep(PROMOTE_PAUSE_MS, undefined, { signal: interrupt.signal }).catch(() => {});
   }
 }
 
 /** Errors that retrying cannot fix. */
 const PERMANENT_ERRORS: ReadonlySet<string> = new Set(['MEMBER_NOT_FOUND', 'PERMISSION_DENIED', 'CLOSED']);
-
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, ms);
-    signal.addEventListener(
-      'abort',
-      () => {
-        clearTimeout(timer);
-        resolve();
-      },
-      { once: true },
-    );
-  });
-}

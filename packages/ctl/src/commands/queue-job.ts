@@ -2,8 +2,7 @@
 import { MAX_RESULT_BYTES } from '@quorate/client/internal';
 import type { Job } from '@quorate/client/recipes';
 import type { Context } from '../context.ts';
-import { exitStatusText } from '../exit.ts';
-import { startProgram } from '../io/start-program.ts';
+import { runProgram } from '../io/program.ts';
 
 /** The program cannot be run at all, which says nothing about the item. */
 export class NotStartedError extends Error {}
@@ -15,42 +14,29 @@ export class NotStartedError extends Error {}
  */
 export async function runJob(
   { io }: Context,
-  [program = '', ...args]: readonly string[],
+  command: readonly string[],
   { id, value, group = '', attempt, token, signal, bury }: Job,
   { results, buryOn }: { readonly results: boolean; readonly buryOn: number | undefined },
 ): Promise<string | undefined> {
   // This is the item's fault. As a failure to start, it would stop every worker that meets the item.
   if ((id + group).includes('\0'))
     throw new Error('its id or group has a NUL character, which an environment variable cannot hold');
-  const env = {
-    ...io.env,
+  const variables = {
     QUORATE_JOB_ID: id,
     QUORATE_JOB_GROUP: group,
     QUORATE_JOB_ATTEMPT: `${attempt}`,
     QUORATE_JOB_TOKEN: `${token}`,
   };
-  const output = io.inheritStdio ? 'inherit' : 'pipe';
-  const child = await startProgram(program, args, {
-    env,
-    stdio: ['pipe', results ? 'pipe' : output, output],
-  });
-  if (typeof child === 'string') throw new NotStartedError(child);
-  signal.addEventListener('abort', () => child.kill('SIGTERM'));
-  // The program need not read its input.
-  child.stdin!.on('error', () => {}).end(value);
   let result = Buffer.alloc(0);
-  child.stdout?.on('data', (bytes: Buffer) => {
-    if (!results) io.stdout(bytes);
+  const collect = (bytes: Buffer): void => {
     // The queue refuses a result beyond its limit, so the rest is not needed.
-    else if (result.length <= MAX_RESULT_BYTES) result = Buffer.concat([result, bytes]);
-  });
-  child.stderr?.on('data', (bytes: Buffer) => io.stderr(bytes.toString()));
-  child.on('error', () => {});
-  const [code, killedBy] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve) =>
-    child.once('close', (...status) => resolve(status)),
-  );
+    if (result.length <= MAX_RESULT_BYTES) result = Buffer.concat([result, bytes]);
+  };
+  const options = { lost: signal, input: value, onOutput: results ? collect : undefined };
+  const { how, code, text } = await runProgram(io, command, variables, options);
+  if (how === 'not-started') throw new NotStartedError(text);
   if (code === 0) return results ? result.toString().replace(/\r?\n$/, '') : undefined;
-  if (code !== buryOn) throw new Error(exitStatusText(code, killedBy));
-  bury(exitStatusText(code, killedBy));
+  if (how === 'killed' || code !== buryOn) throw new Error(text);
+  bury(text);
   return undefined;
 }

@@ -5,9 +5,9 @@ import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import { displayLine } from '../output/display.ts';
-import { drawTable, type Table } from '../output/table.ts';
+import type { Table } from '../output/table.ts';
 import { encodeRaw } from '../text/raw-text.ts';
-import { countFlag, onQuorate, sizeFlag, sizeText } from './bounds.ts';
+import { countFlag, onQuorate, printTable, sizeFlag, sizeText } from './bounds.ts';
 
 const MISSING = 'quotas for prefixes';
 const POLL_MS = 100;
@@ -68,9 +68,5 @@ function print(context: Context, quotas: readonly Quota[]): void {
       share(quota.liveBytes + quota.historyBytes, quota.maxTotalBytes, sizeText),
     ]),
   };
-  context.print({
-    simple: () => (quotas.length === 0 ? [] : [drawTable(table)]),
-    json: () => ({ quotas: quotas.map((quota) => ({ ...quota })) }),
-    table: () => table,
-  });
+  printTable(context, table, { quotas: quotas.map((quota) => ({ ...quota })) });
 }

@@ -1,4 +1,6 @@
 /** The command-line form of each recipe. With `-w json` the output is that of the HTTP API. */
+
+import { buffer } from 'node:stream/consumers';
 import { jsonField } from '@quorate/client/internal';
 import {
   Barrier,
@@ -16,7 +18,6 @@ import type { CommandLine } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import { interruption } from '../io/interrupt.ts';
-import { readAll } from '../io/stdin.ts';
 import { encodeRaw } from '../text/raw-text.ts';
 import { queueActions } from './queues.ts';
 import { type Action, type Invocation, orFail, waitOf } from './recipe-action.ts';
@@ -46,23 +47,15 @@ export async function runAction(
   };
   const client = await context.client();
   const keyspace = flags.has('namespace') ? client.namespace(encodeRaw(flags.string('namespace'))) : client;
-  let stop = (): void => {};
-  const catchSignals = (): AbortSignal => {
-    const interrupt = interruption(context);
-    stop = interrupt.stop;
-    return interrupt.signal;
-  };
+  using cleanup = new DisposableStack();
+  const catchSignals = (): AbortSignal => cleanup.use(interruption(context)).signal;
   const action: Action = actions[name];
-  try {
-    // A wrong address fails here, since the recipe would wait for it.
-    if (WAITING.includes(name)) await client.cluster.memberList({ serializable: true });
-    await action(
-      { context, client, keyspace, flags, readInput: () => readAll(context.io.stdin), catchSignals, print },
-      ...args,
-    );
-  } finally {
-    stop();
-  }
+  // A wrong address fails here, since the recipe would wait for it.
+  if (WAITING.includes(name)) await client.cluster.memberList({ serializable: true });
+  await action(
+    { context, client, keyspace, flags, readInput: () => buffer(context.io.stdin), catchSignals, print },
+    ...args,
+  );
 }
 
 export const actions = {

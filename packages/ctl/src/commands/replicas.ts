@@ -9,13 +9,13 @@ import {
 } from '@quorate/client/recipes';
 import { CommandError } from '../exit.ts';
 import { survivingSignals } from '../io/interrupt.ts';
+import { type ProgramEnd, runProgram } from '../io/program.ts';
 import type { Action, Invocation } from './recipe-action.ts';
-import { type CommandEnd, runCommand } from './run-command.ts';
 
 interface Runner {
   /** For the recipe. */
   readonly signal: AbortSignal;
-  run(variables: Readonly<Record<string, string>>, lost: AbortSignal): Promise<CommandEnd>;
+  run(variables: Readonly<Record<string, string>>, lost: AbortSignal): Promise<ProgramEnd>;
 }
 
 export const replicaActions = {
@@ -57,9 +57,9 @@ export const replicaActions = {
         QUORATE_ATTEMPT: `${attempt}`,
         QUORATE_TOKEN: `${revision}`,
       };
-      const { code, text, hasStarted } = await runner.run(variables, lost);
+      const { how, code, text } = await runner.run(variables, lost);
       // A misspelt command would otherwise use up the ticks that another machine could run.
-      if (!hasStarted) unrunnable.abort(new CommandError(code, text));
+      if (how === 'not-started') unrunnable.abort(new CommandError(code, text));
       if (code !== 0) throw new Error(text);
     };
     const onMissed = ({ first, last }: MissedTicks): void =>
@@ -116,10 +116,12 @@ function runnerOf({ context, catchSignals }: Invocation, command: readonly strin
     signal: stopping.signal,
     run(variables, lost) {
       isRunning = true;
-      return survivingSignals(context, () => runCommand(context, command, variables, lost)).finally(() => {
-        isRunning = false;
-        stopIfDue();
-      });
+      return survivingSignals(context, () => runProgram(context.io, command, variables, { lost })).finally(
+        () => {
+          isRunning = false;
+          stopIfDue();
+        },
+      );
     },
   };
 }

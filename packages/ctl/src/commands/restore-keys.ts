@@ -1,11 +1,12 @@
 /** backup restore-keys: puts a prefix of the running cluster back to a point of a backup, by new writes. */
-import { type Client, ClientError, compare, op, prefix } from '@quorate/client/core';
+import { type Client, compare, prefix } from '@quorate/client/core';
+import { hasCode, inBatches, type KeyWrite, toOp } from '@quorate/client/tools';
 import type { PastKeys } from '@quorate/offline';
 import { type KeyValue, limits, QuorateStatusMethod } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { readLine } from '../io/stdin.ts';
+import { isConfirmed } from '../io/stdin.ts';
 import { countOf, displayLine } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
 import { hex } from '../text/go-values.ts';
@@ -90,9 +91,8 @@ async function contradicts(
   try {
     return !(await differences(own, past.keys(key, end)).next()).done;
   } catch (error) {
-    const code = error instanceof ClientError ? error.code : null;
-    if (code !== 'COMPACTED' && code !== 'FUTURE_REVISION') throw error;
-    if (code === 'FUTURE_REVISION') return true;
+    if (hasCode(error, 'FUTURE_REVISION')) return true;
+    if (!hasCode(error, 'COMPACTED')) throw error;
   }
   // After a compaction, the keys that have not changed since are all that is left of that revision.
   for await (const { now } of differences(rangeKeys(client, { key, rangeEnd: end }), past.keys(key, end)))
@@ -131,21 +131,22 @@ async function preview(context: Context, changes: AsyncIterable<Difference>): Pr
 }
 
 async function confirm({ io }: Context): Promise<void> {
-  if (io.terminal?.stderr) {
-    io.stderr('Write these changes? [y/N] ');
-    if (/^y(es)?$/i.test((await readLine(io.stdin)).trim())) return;
-  }
+  if (io.terminal?.stderr && (await isConfirmed(io, 'Write these changes?'))) return;
   throw new CommandError(ExitCode.ERROR, 'nothing was written; --yes writes without asking');
 }
 
+async function* writesOf(changes: AsyncIterable<Difference>): AsyncGenerator<Difference & KeyWrite> {
+  for await (const change of changes)
+    if (!isLeased(change)) yield { ...change, value: change.past?.value ?? null };
+}
+
 async function write(client: Client, changes: AsyncIterable<Difference>): Promise<void> {
-  let batch: Difference[] = [];
-  let [bytes, written] = [0, 0];
-  const commit = async (): Promise<void> => {
+  let written = 0;
+  for await (const batch of inBatches(writesOf(changes), limits.maxTxnOps)) {
     const { succeeded } = await client.kv
       .txn()
       .if(...batch.map(({ key, now }) => compare.modRevision(key, '=', now?.modRevision ?? 0n)))
-      .do(...batch.map(({ key, past }) => (past === null ? op.delete(key) : op.put(key, past.value))))
+      .do(...batch.map(toOp))
       .commit();
     if (!succeeded) {
       const done = `${countOf(written, 'key')} before ${displayLine(batch[0]!.key)} restored`;
@@ -155,15 +156,5 @@ async function write(client: Client, changes: AsyncIterable<Difference>): Promis
       );
     }
     written += batch.length;
-    [batch, bytes] = [[], 0];
-  };
-  for await (const change of changes) {
-    if (isLeased(change)) continue;
-    const size = 2 * change.key.length + (change.past?.value.length ?? 0);
-    if (batch.length === limits.maxTxnOps || (bytes > 0 && bytes + size > limits.maxRequestBytes / 2))
-      await commit();
-    batch.push(change);
-    bytes += size;
   }
-  if (batch.length > 0) await commit();
 }

@@ -3,8 +3,8 @@ import { type Client, ClientError, type Setting, type SettingName } from '@quora
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { drawTable, type Table } from '../output/table.ts';
-import { onQuorate } from './bounds.ts';
+import type { Table } from '../output/table.ts';
+import { onQuorate, printTable } from './bounds.ts';
 
 export const list: Run = async (context, { args }) => {
   if (args.length > 0) throw badArgs('settings list takes no arguments');
@@ -33,11 +33,7 @@ async function show(context: Context, ask: (client: Client) => Promise<readonly 
     textColumns: 4,
     rows: settings.map(({ name, value, source, memberValue }) => [name, value, source, memberValue]),
   };
-  context.print({
-    simple: () => [drawTable(table)],
-    json: () => ({ settings: settings.map((setting) => ({ ...setting })) }),
-    table: () => table,
-  });
+  printTable(context, table, { settings: settings.map((setting) => ({ ...setting })) });
 }
 
 function explain(error: unknown): never {

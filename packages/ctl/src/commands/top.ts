@@ -39,7 +39,8 @@ export const top: Run = async (context, line) => {
   const options = { durationMs, limit: positive(line, 'limit'), depth: positive(line, 'depth') };
   const separator = separatorOf(line);
   const client = await context.client();
-  const { signal, stop } = interruption(context);
+  using interrupt = interruption(context);
+  const { signal } = interrupt;
   let hasTop = true;
   async function measure(): Promise<Frame> {
     try {
@@ -62,8 +63,6 @@ export const top: Run = async (context, line) => {
     } while (!flags.bool('once'));
   } catch (error) {
     if (!signal.aborted) throw error;
-  } finally {
-    stop();
   }
 };
 

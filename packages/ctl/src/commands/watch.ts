@@ -14,19 +14,18 @@ import {
   WatchCanceledError,
 } from '@quorate/client/core';
 import * as wire from '@quorate/proto';
-import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../args/flags.ts';
+import { FlagError, FlagValues, parseFlags } from '../args/flags.ts';
 import type { CommandLine, Run } from '../command.ts';
 import { untilRefused } from '../connection/refusal.ts';
 import type { Context } from '../context.ts';
-import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText } from '../exit.ts';
-import { startProgram } from '../io/start-program.ts';
+import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
+import { runProgram } from '../io/program.ts';
 import { readLines } from '../io/stdin.ts';
 import * as fields from '../output/fields.ts';
 import { messageToJson } from '../output/json.ts';
-import { keyValueLines } from '../output/kv.ts';
+import { keyValueLines, wireHeader, wireKeyValue } from '../output/kv.ts';
 import { type Chunk, checkFormat, type Report } from '../output/report.ts';
 import { quote } from '../text/go-values.ts';
-import { encodeRaw } from '../text/raw-text.ts';
 import { splitWords } from '../text/words.ts';
 import { keyRange } from './kv-requests.ts';
 import { watchFlags } from './watch-flags.ts';
@@ -66,17 +65,8 @@ export function parseRequest(line: CommandLine, env: NodeJS.ProcessEnv): WatchRe
   const end = env.ETCDCTL_WATCH_RANGE_END ?? '';
   const named = key === '' ? words.slice(0, 2) : [key, ...(end === '' ? [] : [end])];
   if (named.length > 1 && flags.bool('prefix')) throw badArgs(END_WITH_PREFIX);
-  const [start = '', rangeEnd] = named;
-  if (rangeEnd !== undefined)
-    return { range: { key: encodeRaw(start), end: encodeRaw(rangeEnd) }, flags, command };
-  const range = keyRange([start], withoutFromKey(flags));
+  const range = keyRange(named, flags);
   return { range: { key: range.key, end: range.rangeEnd }, flags, command };
-}
-
-/** The shared range parser reads `--from-key`, which watch does not have. */
-function withoutFromKey(flags: FlagValues): FlagValues {
-  const specs: FlagSpecs = { ...watchFlags, 'from-key': { type: 'bool', default: 'false', help: '' } };
-  return new FlagValues(specs, new Map([['prefix', flags.text('prefix')]]));
 }
 
 /** Prints one watch until it ends. @throws CommandError unless it was the server that canceled it */
@@ -114,26 +104,20 @@ const EMPTY_HEADER = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
 /** The command sees the event in its environment, quoted, and writes to our own output. */
 async function runCommand(
   context: Context,
-  [program, ...args]: readonly string[],
+  command: readonly string[],
   revision: number,
   type: 'put' | 'delete',
   kv: KeyValue,
 ): Promise<void> {
-  if (program === undefined) return;
-  const env = {
-    ...context.io.env,
+  if (command.length === 0) return;
+  const { code, text } = await runProgram(context.io, command, {
     ETCD_WATCH_REVISION: `${revision}`,
     ETCD_WATCH_EVENT_TYPE: quote(type === 'put' ? 'PUT' : 'DELETE'),
     ETCD_WATCH_KEY: quote(kv.key),
     ETCD_WATCH_VALUE: quote(kv.value),
-  };
-  const child = await startProgram(program, args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
-  const failure = await new Promise<string | null>((resolve) => {
-    if (typeof child === 'string') resolve(child);
-    else child.once('exit', (code, signal) => resolve(code === 0 ? null : exitStatusText(code, signal)));
   });
-  if (failure === null) return;
-  context.io.stderr(`command [${[program, ...args].map(quote).join(' ')}] error (${failure})\n`);
+  if (code === 0) return;
+  context.io.stderr(`command [${command.map(quote).join(' ')}] error (${text})\n`);
   throw new CommandError(ExitCode.ERROR, '');
 }
 
@@ -185,29 +169,13 @@ function parseLine(words: readonly string[], env: NodeJS.ProcessEnv): WatchReque
   }
 }
 
-function toWire(kv: KeyValue): wire.KeyValue {
-  return {
-    key: kv.key,
-    value: kv.value,
-    createRevision: BigInt(kv.createRevision),
-    modRevision: BigInt(kv.modRevision),
-    version: BigInt(kv.version),
-    lease: kv.lease,
-  };
-}
-
 /** @param canceled the error that ended the watch, for its last report */
 function batchReport(batch: WatchBatch, canceled: ClientError | null): Report {
-  const header: wire.ResponseHeader = {
-    clusterId: batch.header.clusterId,
-    memberId: batch.header.memberId,
-    revision: BigInt(batch.header.revision),
-    raftTerm: BigInt(batch.header.raftTerm),
-  };
+  const header = wireHeader(batch.header);
   const events: wire.Event[] = batch.events.map((event) => ({
     type: event.type === 'put' ? wire.Event_EventType.PUT : wire.Event_EventType.DELETE,
-    kv: toWire(event.kv),
-    prevKv: event.previous === null ? undefined : toWire(event.previous),
+    kv: wireKeyValue(event.kv),
+    prevKv: event.previous === null ? undefined : wireKeyValue(event.previous),
   }));
   const name = (event: wire.Event): string => (event.type === wire.Event_EventType.PUT ? 'PUT' : 'DELETE');
   const compactRevision = canceled instanceof WatchCanceledError ? canceled.compactRevision : 0;

@@ -1,5 +1,5 @@
 /**
- * `quoratectl __complete SHELL LINE [WORD]`: what the scripts of `catalog/completion.ts` call on each Tab.
+ * `quoratectl __complete SHELL LINE [WORD]`: what the scripts of `commands/completion.ts` call on each Tab.
  *
  * LINE ends at the cursor. WORD is the end of it that bash will replace. Each line of the answer is a mark
  * and a candidate, which for fish may have a tab and a description:

@@ -1,24 +1,21 @@
 /** Lets long-running commands end cleanly on SIGINT, SIGTERM or `io.interrupt`. */
+
 import type { Io } from './io.ts';
 
-/** @returns a signal that is aborted at the first of these, and a way to stop listening */
-export function interruption(context: { readonly io: Io }): { readonly signal: AbortSignal; stop(): void } {
+export interface Interruption extends Disposable {
+  /** Aborted at the first of these. */
+  readonly signal: AbortSignal;
+}
+
+/** Catches the first SIGINT and SIGTERM, until it is disposed of. */
+export function interruption({ io }: { readonly io: Io }): Interruption {
+  if (io.interrupt !== undefined) return { signal: io.interrupt, [Symbol.dispose]() {} };
   const aborter = new AbortController();
   const abort = (): void => aborter.abort(new Error('interrupted'));
-  const { interrupt } = context.io;
-  if (interrupt !== undefined) {
-    if (interrupt.aborted) abort();
-    interrupt.addEventListener('abort', abort, { once: true });
-    return { signal: aborter.signal, stop: () => interrupt.removeEventListener('abort', abort) };
-  }
-  process.once('SIGINT', abort);
-  process.once('SIGTERM', abort);
+  process.once('SIGINT', abort).once('SIGTERM', abort);
   return {
     signal: aborter.signal,
-    stop() {
-      process.removeListener('SIGINT', abort);
-      process.removeListener('SIGTERM', abort);
-    },
+    [Symbol.dispose]: () => process.off('SIGINT', abort).off('SIGTERM', abort),
   };
 }
 
@@ -26,12 +23,6 @@ export function interruption(context: { readonly io: Io }): { readonly signal: A
 export async function survivingSignals<T>(context: { readonly io: Io }, work: () => Promise<T>): Promise<T> {
   if (context.io.interrupt !== undefined) return work();
   const ignore = (): void => {};
-  process.on('SIGINT', ignore);
-  process.on('SIGTERM', ignore);
-  try {
-    return await work();
-  } finally {
-    process.removeListener('SIGINT', ignore);
-    process.removeListener('SIGTERM', ignore);
-  }
+  process.on('SIGINT', ignore).on('SIGTERM', ignore);
+  return work().finally(() => process.off('SIGINT', ignore).off('SIGTERM', ignore));
 }

@@ -1,11 +1,6 @@
 /** Standard input: all of it, or line by line. */
 import { decodeRaw } from '../text/raw-text.ts';
-
-export async function readAll(stream: NodeJS.ReadableStream): Promise<Uint8Array> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream) chunks.push(Buffer.from(chunk as Buffer));
-  return Buffer.concat(chunks);
-}
+import type { Io } from './io.ts';
 
 /** Yields lines without their newline. An unterminated last line is dropped because it may be truncated. */
 export async function* readLines(stream: NodeJS.ReadableStream): AsyncGenerator<string, void, void> {
@@ -47,4 +42,10 @@ export function readLine(stream: NodeJS.ReadableStream): Promise<string> {
     // No new event announces what an earlier call put back.
     read();
   });
+}
+
+/** Asks on standard error. Any answer but yes is a no. */
+export async function isConfirmed(io: Io, question: string): Promise<boolean> {
+  io.stderr(`${question} [y/N] `);
+  return /^y(es)?$/i.test((await readLine(io.stdin)).trim());
 }

@@ -3,7 +3,8 @@
  * does not stop their changes, and etcd cannot be asked for them once it is gone.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type AuthState, hasCode, type Source } from './source.ts';
+import { hasCode } from '@quorate/client/tools';
+import type { AuthState, Source } from './source.ts';
 
 /** With several calls under way, one is usually committed together with a change, and answered as early. */
 const PARALLEL_CALLS = 4;
@@ -31,7 +32,7 @@ export class AuthWatch implements Disposable {
           if (state.authRevision >= this.latest.authRevision) this.latest = state;
         } catch (error) {
           // Only a change of users makes etcd refuse one that it has just accepted, and hides the revision.
-          if (hasCode(error, 'AUTH_FAILED') || hasCode(error, 'PERMISSION_DENIED'))
+          if (hasCode(error, 'AUTH_FAILED', 'PERMISSION_DENIED'))
             this.latest = { ...this.latest, authRevision: UNKNOWN_REVISION };
           await sleep(RETRY_MS);
         }

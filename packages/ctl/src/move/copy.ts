@@ -1,6 +1,7 @@
 /** The Quorate cluster that follows. `server/src/apply/move.ts` has the rules for its steps. */
 import { createHash } from 'node:crypto';
 import { type Client, ClientError, type ConnectOptions } from '@quorate/client/core';
+import { hasCode } from '@quorate/client/tools';
 import {
   type Init,
   MoveLogin,
@@ -11,7 +12,6 @@ import {
   services,
 } from '@quorate/proto';
 import type { Context } from '../context.ts';
-import { hasCode } from './source.ts';
 
 const { Move } = services['quoratepb.Quorate'];
 const { Authenticate } = services['etcdserverpb.Auth'];

@@ -13,7 +13,7 @@ import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, callErrorText } from '../exit.ts';
 import { interruption, survivingSignals } from '../io/interrupt.ts';
-import { startProgram } from '../io/start-program.ts';
+import { startProgram } from '../io/program.ts';
 import { AuthWatch, isSameAuth } from './auth-watch.ts';
 import type { CopyStatus } from './copy.ts';
 import { compareHashes, Follower, failure, hasSameAuth, type Sides } from './follower.ts';
@@ -30,17 +30,14 @@ export const cutover: Run = async (context, line) => {
     throw badArgs('give the command that stops etcd after --, since a fenced etcd would serve stale reads');
   const sides = await connectSides(context, line);
   const skipHashCheck = line.flags.bool('skip-hash-check');
-  const { signal, stop } = interruption(context);
-  try {
-    let status = await statusOf(sides);
-    if (status.phase === Phase.CUTTING || status.phase === Phase.SEALED) status = await settle(sides, status);
-    if (status.phase === Phase.OPEN) context.io.stdout('Quorate is open.\n');
-    else {
-      const attached = await attach(sides, status, skipHashCheck, signal);
-      await new Cutover(context, sides, signal).run(attached, line.args, skipHashCheck);
-    }
-  } finally {
-    stop();
+  using interrupt = interruption(context);
+  const { signal } = interrupt;
+  let status = await statusOf(sides);
+  if (status.phase === Phase.CUTTING || status.phase === Phase.SEALED) status = await settle(sides, status);
+  if (status.phase === Phase.OPEN) context.io.stdout('Quorate is open.\n');
+  else {
+    const attached = await attach(sides, status, skipHashCheck, signal);
+    await new Cutover(context, sides, signal).run(attached, line.args, skipHashCheck);
   }
 };
 

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClientError } from '@quorate/client/core';
+import { hasCode } from '@quorate/client/tools';
 import { MoveState_Phase as Phase } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import { loadOfflineApi } from '../commands/offline.ts';
@@ -14,7 +15,6 @@ import { AuthWatch } from './auth-watch.ts';
 import type { CopyStatus } from './copy.ts';
 import { Follower, failure, type Sides } from './follower.ts';
 import { attach, connectSides, liftOldFence, settle, statusOf } from './sides.ts';
-import { hasCode } from './source.ts';
 
 const POLL_MS = 500;
 const REPORT_MS = 5_000;
@@ -32,7 +32,8 @@ export const follow: Run = async (context, line) => {
   // It is needed when a user changes, which may be hours later.
   await loadOfflineApi();
   const sides = await connectSides(context, line);
-  const { signal, stop } = interruption(context);
+  using interrupt = interruption(context);
+  const { signal } = interrupt;
   let last = { problem: '', toldMs: 0 };
   while (!signal.aborted) {
     try {
@@ -49,10 +50,8 @@ export const follow: Run = async (context, line) => {
     } catch (error) {
       if (signal.aborted) break;
       const problem = callErrorText(error);
-      if (error instanceof CommandError || (error instanceof ClientError && LASTING.has(error.status))) {
-        stop();
+      if (error instanceof CommandError || (error instanceof ClientError && LASTING.has(error.status)))
         throw error instanceof CommandError ? error : failure(problem);
-      }
       const isNews = problem !== last.problem || performance.now() - last.toldMs >= REPEAT_MS;
       if (isNews && !hasCode(error, 'MOVE_OUT_OF_STEP')) {
         context.io.stderr(`Trying again: ${problem}\n`);
@@ -61,7 +60,6 @@ export const follow: Run = async (context, line) => {
       await sleep(POLL_MS);
     }
   }
-  stop();
 };
 
 /** Returns when a cutover begins. */

@@ -7,12 +7,13 @@
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { allKeys, type WatchEvent } from '@quorate/client/core';
+import { hasCode } from '@quorate/client/tools';
 import { type Event, Event_EventType, type Init, type MoveLease } from '@quorate/proto';
 import { CommandError, ExitCode } from '../exit.ts';
 import { isSameAuth } from './auth-watch.ts';
 import type { Copy, CopyStatus } from './copy.ts';
 import type { EtcdFolders } from './etcd-folders.ts';
-import { hasCode, type Source } from './source.ts';
+import type { Source } from './source.ts';
 
 /** The watch is read on while a request is under way, up to this much. */
 const QUEUE_BYTES = 8 * 1024 * 1024;
@@ -178,7 +179,6 @@ function explained(error: unknown): unknown {
 }
 
 function toWire({ type, kv }: WatchEvent): Init<Event> {
-  const { key, value, createRevision, modRevision, version, lease } = kv;
-  if (type === 'delete') return { type: Event_EventType.DELETE, kv: { key, modRevision } };
-  return { kv: { key, value, createRevision, modRevision, version, lease } };
+  if (type === 'put') return { kv };
+  return { type: Event_EventType.DELETE, kv: { key: kv.key, modRevision: kv.modRevision } };
 }

@@ -9,6 +9,7 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type CallOptions, type Client, ClientError, type Header, type Member } from '@quorate/client/core';
+import { hasCode } from '@quorate/client/tools';
 import {
   AlarmRequest_AlarmAction as Action,
   AlarmType,
@@ -200,8 +201,4 @@ async function unlessGone<T>(client: Client, call: (signal: AbortSignal) => Prom
 
 function isRefusal(error: unknown): boolean {
   return error instanceof ClientError && REFUSALS.has(error.status);
-}
-
-export function hasCode(error: unknown, code: ClientError['code']): boolean {
-  return error instanceof ClientError && error.code === code;
 }

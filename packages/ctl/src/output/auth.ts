@@ -3,15 +3,14 @@ import { prefixEnd } from '@quorate/client/core';
 import {
   AuthRoleGetResponse,
   type Codec,
-  type Init,
   type Permission,
   Permission_Type,
   type ResponseHeader,
 } from '@quorate/proto';
 import { decodeRaw, encodeRaw } from '../text/raw-text.ts';
 import * as fields from './fields.ts';
-import { messageToJson } from './json.ts';
 import type { Report } from './report.ts';
+import { encodings } from './report.ts';
 
 export interface AuthResponse {
   readonly header?: ResponseHeader | undefined;
@@ -29,8 +28,7 @@ export function authReport<R extends AuthResponse>(
 ): Report {
   return {
     simple: () => lines.map((line) => encodeRaw(`${line}\n`)),
-    json: () => messageToJson(codec.typeName, response),
-    protobuf: () => codec.encode(response as Init<R>),
+    ...encodings(codec, response),
     ...(fieldLines && { fields: (format) => [fields.header(response.header, format), ...fieldLines] }),
   };
 }

@@ -49,7 +49,12 @@ const GO_ESCAPES = /[<>&\u2028\u2029]/g;
 const TERMINAL_ESCAPES = /[\x7f-\x9f\u2028-\u202e\u2066-\u2069]/g;
 
 function quoteJson(text: string, asText: boolean): string {
-  return JSON.stringify(text).replace(asText ? TERMINAL_ESCAPES : GO_ESCAPES, escapeChar);
+  return (asText ? forTerminal : forGo)(JSON.stringify(text));
+}
+
+/** The same JSON, with the escapes that Go's encoder adds. */
+export function forGo(json: string): string {
+  return json.replace(GO_ESCAPES, escapeChar);
 }
 
 /** The same JSON, without characters that a terminal acts on. */

@@ -1,9 +1,11 @@
 /** Answers of the KV service. A transaction prints the answers inside it with the same functions. */
+
+import type { Header, KeyValue } from '@quorate/client/core';
 import * as wire from '@quorate/proto';
 import { escapeBytes } from '../text/go-values.ts';
 import * as fields from './fields.ts';
-import { messageToJson } from './json.ts';
 import type { Chunk, Format, Report } from './report.ts';
+import { encodings } from './report.ts';
 
 /** Bytes as they are, or as `\x66\x6f`. */
 export function bytesText(bytes: Uint8Array, { hex }: Format): Chunk {
@@ -72,26 +74,33 @@ function txnFields(response: wire.TxnResponse, format: Format): string[] {
 export function putReport(response: wire.PutResponse): Report {
   return {
     simple: (format) => putLines(response, format),
-    json: () => messageToJson(wire.PutResponse.typeName, response),
+    ...encodings(wire.PutResponse, response),
     fields: (format) => putFields(response, format),
-    protobuf: () => wire.PutResponse.encode(response),
   };
 }
 
 export function deleteReport(response: wire.DeleteRangeResponse): Report {
   return {
     simple: (format) => deleteLines(response, format),
-    json: () => messageToJson(wire.DeleteRangeResponse.typeName, response),
+    ...encodings(wire.DeleteRangeResponse, response),
     fields: (format) => deleteFields(response, format),
-    protobuf: () => wire.DeleteRangeResponse.encode(response),
   };
 }
 
 export function txnReport(response: wire.TxnResponse): Report {
   return {
     simple: (format) => txnLines(response, format),
-    json: () => messageToJson(wire.TxnResponse.typeName, response),
+    ...encodings(wire.TxnResponse, response),
     fields: (format) => txnFields(response, format),
-    protobuf: () => wire.TxnResponse.encode(response),
   };
+}
+
+/** The message that the client has made this from. */
+export function wireKeyValue(kv: KeyValue): wire.KeyValue {
+  const [createRevision, modRevision] = [BigInt(kv.createRevision), BigInt(kv.modRevision)];
+  return { ...kv, createRevision, modRevision, version: BigInt(kv.version) };
+}
+
+export function wireHeader(header: Header): wire.ResponseHeader {
+  return { ...header, revision: BigInt(header.revision), raftTerm: BigInt(header.raftTerm) };
 }

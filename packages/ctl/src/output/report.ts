@@ -2,8 +2,10 @@
  * Output formats. A command provides one renderer per format that it supports; other formats fail with
  * etcdctl's error message.
  */
+
+import type { Codec, Init } from '@quorate/proto';
 import { CommandError, ExitCode } from '../exit.ts';
-import { type Json, writeJson } from './json.ts';
+import { type Json, messageToJson, writeJson } from './json.ts';
 import { drawTable, type Table } from './table.ts';
 
 /** Text and raw bytes: keys and values go out as they are. */
@@ -20,6 +22,17 @@ export interface Report {
   readonly fields?: (format: Format) => string | readonly string[];
   readonly table?: (format: Format) => Table;
   readonly protobuf?: () => Uint8Array;
+}
+
+/** The formats in which a message prints as it is. */
+export function encodings<Message extends object>(
+  codec: Codec<Message>,
+  message: Message,
+): Pick<Report, 'json' | 'protobuf'> {
+  return {
+    json: () => messageToJson(codec.typeName, message),
+    protobuf: () => codec.encode(message as Init<Message>),
+  };
 }
 
 /** Small chunks go out together, in pieces of about this length. */

@@ -81,13 +81,13 @@ export async function clusterHealth(session: Session): Promise<void> {
     if (await checkCluster(session, client, members)) return;
     throw new CommandError(V2Exit.UNHEALTHY, '');
   }
-  const { signal, stop } = interruption(session);
+  using interrupt = interruption(session);
+  const { signal } = interrupt;
   while (!signal.aborted) {
     await checkCluster(session, client, members);
     print(session, '', `next check after ${HEALTH_INTERVAL_SEC} second...`, '');
     await sleep(HEALTH_INTERVAL_SEC * 1_000, undefined, { signal }).catch(() => {});
   }
-  stop();
 }
 
 async function checkCluster(

@@ -1,6 +1,6 @@
 /** The v2 commands that read and change keys and directories. */
 import { posix } from 'node:path';
-import { readAll } from '../io/stdin.ts';
+import { buffer } from 'node:stream/consumers';
 import { decodeRaw } from '../text/raw-text.ts';
 import { type Parameters, type Request, type Response, resultOf } from './client.ts';
 import { failure, prefixed, RequestError, V2Exit } from './errors.ts';
@@ -88,7 +88,7 @@ async function writeFile(session: Session, query: Parameters, method: 'PUT' | 'P
   const path = pathOf(keyOf(session));
   // A password may come from standard input before the value does.
   const client = await connect(session);
-  const value = session.args[1] ?? (decodeRaw(await readAll(session.io.stdin)) || undefined);
+  const value = session.args[1] ?? (decodeRaw(await buffer(session.io.stdin)) || undefined);
   if (value === undefined) throw prefixed(V2Exit.FAILURE, 'value required');
   const sent = client.send({ method, path, query, form: { value, ttl: ttlOf(session) } });
   printResponse(session, await sent.then(keyResponseOf).catch(asServerError));

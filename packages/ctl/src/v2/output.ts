@@ -1,4 +1,6 @@
 /** Responses of `/v2/keys` in the three formats of `--output`. */
+
+import { forGo } from '../output/json.ts';
 import { print, type Session } from './session.ts';
 
 /** The server leaves out what is empty or zero. */
@@ -36,10 +38,9 @@ export function printResponse(session: Session, { action, node, prevNode, index 
     print(session, `TTL: ${ttl}`, `Index: ${index}`);
     if (action !== 'delete') print(session, '', value);
   } else if (format === 'json') {
-    const text = JSON.stringify({ action, node: jsonOf(node), prevNode: prevNode ? jsonOf(prevNode) : null });
     print(
       session,
-      text.replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`),
+      forGo(JSON.stringify({ action, node: jsonOf(node), prevNode: prevNode ? jsonOf(prevNode) : null })),
     );
   } else session.io.stderr(`Unsupported output format: ${format}\n`);
 }

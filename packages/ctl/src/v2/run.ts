@@ -8,8 +8,8 @@ import {
   overriding,
   parseFlags,
 } from '../args/flags.ts';
-import { PROGRAM } from '../catalog/catalog.ts';
-import { flagLines } from '../catalog/help-text.ts';
+import { PROGRAM } from '../command.ts';
+import { flagLines } from '../commands/help.ts';
 import { versionText } from '../commands/version.ts';
 import { CommandError } from '../exit.ts';
 import type { Io } from '../io/io.ts';

@@ -1,9 +1,6 @@
-/** watch and exec-watch. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { spawnErrorText } from '../exit.ts';
 import { interruption } from '../io/interrupt.ts';
+import { startAttached } from '../io/program.ts';
 import { failure, prefixed, V2Exit } from './errors.ts';
 import { asServerError, keyOf, keyResponseOf, pathOf } from './keys.ts';
 import { type KeyResponse, printResponse } from './output.ts';
@@ -23,30 +20,21 @@ export async function watch(session: Session): Promise<void> {
 /** As with etcdctl, the next run does not wait for the end of the one before. */
 export async function execWatch(session: Session): Promise<void> {
   const { io } = session;
-  const [key, program, ...args] = session.args.filter((word, at) => at !== 1 || word !== '--');
-  if (key === undefined || program === undefined)
+  const [key, ...command] = session.args.filter((word, at) => at !== 1 || word !== '--');
+  if (key === undefined || command.length === 0)
     throw prefixed(V2Exit.FAILURE, 'key and command to exec required');
-  const output = io.inheritStdio ? 'inherit' : 'pipe';
   for await (const { action, node } of events(session, key)) {
     if (node.dir) {
       io.stderr(`Ignored dir ${node.key} change\n`);
       continue;
     }
-    const env = {
-      ...io.env,
+    const child = await startAttached(io, command, {
       ETCD_WATCH_ACTION: action,
       ETCD_WATCH_MODIFIED_INDEX: `${node.modifiedIndex}`,
       ETCD_WATCH_KEY: node.key,
       ETCD_WATCH_VALUE: node.value ?? '',
-    };
-    try {
-      const child = spawn(program, args, { env, stdio: ['ignore', output, output] });
-      child.stdout?.on('data', (bytes: Buffer) => io.stdout(bytes));
-      child.stderr?.on('data', (bytes: Buffer) => io.stderr(String(bytes)));
-      await once(child, 'spawn');
-    } catch (error) {
-      throw failure(spawnErrorText(program, error as NodeJS.ErrnoException));
-    }
+    });
+    if (typeof child === 'string') throw failure(child);
   }
 }
 
@@ -63,7 +51,8 @@ async function* events(session: Session, key: string): AsyncGenerator<KeyRespons
   const onIndex = (index: number): void => {
     query.waitIndex ||= index + 1;
   };
-  const { signal, stop } = interruption(session);
+  using interrupt = interruption(session);
+  const { signal } = interrupt;
   try {
     for (;;) {
       const response = await client.send({ method: 'GET', path: pathOf(key), query, signal, onIndex });
@@ -77,7 +66,5 @@ async function* events(session: Session, key: string): AsyncGenerator<KeyRespons
     }
   } catch (error) {
     if (!signal.aborted) asServerError(error);
-  } finally {
-    stop();
   }
 }

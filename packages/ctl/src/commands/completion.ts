@@ -4,9 +4,8 @@
  */
 
 import { globalFlags } from '../args/globals.ts';
-import { type Command, isGroup, type Run } from '../command.ts';
+import { type Command, type CommandGroup, isGroup, PROGRAM, type Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
-import { entries, PROGRAM } from './catalog.ts';
 
 /** The bash 3 of macOS has neither `mapfile` nor `compopt`. */
 const BASH = `_${PROGRAM}() {
@@ -56,16 +55,22 @@ end
 complete -c ${PROGRAM} -c ctl -f -a '(__${PROGRAM}_complete)'
 `;
 
-export const completion: Run = async (context, { args }) => {
-  const scripts = new Map(Object.entries({ bash: BASH, zsh: ZSH, fish: FISH, powershell: powershell() }));
-  const script = args.length === 1 ? scripts.get(args[0]!) : undefined;
-  if (script === undefined)
-    throw badArgs(`completion takes the name of a shell: ${[...scripts.keys()].join(', ')}`);
-  context.io.stdout(script);
-};
+type Entries = readonly (Command | CommandGroup)[];
+
+export const completion =
+  (entries: Entries): Run =>
+  async (context, { args }) => {
+    const scripts = new Map(
+      Object.entries({ bash: BASH, zsh: ZSH, fish: FISH, powershell: powershell(entries) }),
+    );
+    const script = args.length === 1 ? scripts.get(args[0]!) : undefined;
+    if (script === undefined)
+      throw badArgs(`completion takes the name of a shell: ${[...scripts.keys()].join(', ')}`);
+    context.io.stdout(script);
+  };
 
 /** The completions for each command path. */
-function table(): [path: string, words: string[]][] {
+function table(entries: Entries): [path: string, words: string[]][] {
   const flagsOf = (command: Command): string[] => Object.keys(command.flags).map((name) => `--${name}`);
   const rows: [string, string[]][] = [['', entries.map(({ name }) => name)]];
   for (const entry of entries) {
@@ -79,9 +84,9 @@ function table(): [path: string, words: string[]][] {
 }
 
 /** It knows commands and flags, but no keys. */
-function powershell(): string {
+function powershell(entries: Entries): string {
   const globals = Object.keys(globalFlags).map((name) => `--${name}`);
-  const rows = table().map(([path, words]) => {
+  const rows = table(entries).map(([path, words]) => {
     const list = [...words, ...globals].map((word) => `'${word}'`).join(', ');
     return `    '${path}' = @(${list})`;
   });

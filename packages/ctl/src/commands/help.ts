@@ -1,11 +1,36 @@
-/** The text of `help`, made from the descriptions of the commands. */
+/** help and options. The text is made from the descriptions of the commands. */
 
 import type { FlagSpecs } from '../args/flags.ts';
 import { globalFlags } from '../args/globals.ts';
-import { type Command, type CommandGroup, isGroup } from '../command.ts';
-import { PROGRAM, sections } from './catalog.ts';
+import {
+  type Command,
+  type CommandGroup,
+  findEntry,
+  isGroup,
+  PROGRAM,
+  type Run,
+  type Section,
+} from '../command.ts';
 
-export function programHelp(): string {
+export const help =
+  (sections: readonly Section[]): Run =>
+  async ({ io }, { args }) => {
+    const [word, second] = args;
+    const entries = sections.flatMap((section) => section.entries);
+    const entry = word === undefined ? undefined : findEntry(entries, word);
+    if (word !== undefined && !entry) io.stderr(`Unknown help topic [\`${args.join(' ')}\`]\n`);
+    if (!entry) io.stdout(programHelp(sections));
+    else if (!isGroup(entry)) io.stdout(commandHelp(entry.name, entry));
+    else {
+      const command = second === undefined ? undefined : findEntry(entry.commands, second);
+      io.stdout(command ? commandHelp(`${entry.name} ${command.name}`, command) : groupHelp(entry));
+    }
+  };
+
+export const options: Run = async ({ io }) =>
+  io.stdout(`The following options can be passed to any command:\n\n${flagLines(globalFlags)}`);
+
+export function programHelp(sections: readonly Section[]): string {
   const width = Math.max(
     ...sections.flatMap(({ entries }) => entries.flatMap(namesOf)).map(([name]) => name.length),
   );
@@ -38,10 +63,6 @@ export function commandHelp(path: string, command: Command): string {
   if (Object.keys(command.flags).length > 0) parts.push(`Options:\n${flagLines(command.flags)}`);
   parts.push(`Run '${PROGRAM} options' for the flags of every command.\n`);
   return parts.join('\n');
-}
-
-export function globalHelp(): string {
-  return `The following options can be passed to any command:\n\n${flagLines(globalFlags)}`;
 }
 
 function namesOf(entry: Command | CommandGroup): [name: string, summary: string][] {
