@@ -1,6 +1,6 @@
 /** Stands for one program that uses the recipes: it has its own clock, can crash, and can lose answers. */
 import type { Namespace } from '@quorate/client';
-import { fromStatus, Kv, localError } from '@quorate/client/internal';
+import { fromStatus, Kv, localError, repeat } from '@quorate/client/internal';
 import type { RecipeClient } from '@quorate/client/recipes';
 import type { TxnRequest, TxnResponse } from '@quorate/proto';
 
@@ -69,6 +69,22 @@ export class Program implements RecipeClient {
       grant: (ttlSec) => this.#alive(() => keys.lease.grant(ttlSec)),
       revoke: (id) => this.#alive(() => keys.lease.revoke(id)),
       keepAliveOnce: (id) => this.#alive(() => keys.lease.keepAliveOnce(id)),
+      // Each renewal waits for a timer of this program, which a test can fire.
+      keepGranted: (id, ttlSec, _askedMs, listener) => {
+        const thirdMs = (1000 * ttlSec) / 3;
+        let renewal: { cancel(): void } | undefined;
+        const timer = repeat(this.clock, thirdMs, () => {
+          renewal?.cancel();
+          if (!this.#hasCrashed)
+            renewal = keys.lease.keepGranted(id, ttlSec, clock.monotonicMs() - thirdMs, listener);
+        });
+        return {
+          cancel() {
+            timer.cancel();
+            renewal?.cancel();
+          },
+        };
+      },
     };
   }
 

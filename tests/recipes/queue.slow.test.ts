@@ -362,6 +362,17 @@ describe.each(RUNNERS)('run by %s', (runner) => {
       ]);
     });
 
+    test('is converted by a worker, which also gets the items that an import adds while it runs', async () => {
+      await storeItems(3);
+      const [seen, stop] = [[] as string[], new AbortController()];
+      const handler = async ({ value }) => {
+        if (seen.push(toText(value)) === 1) await app.kv.put(`${ROOT}items/${id(5)}`, 'imported');
+        if (seen.length === 3) stop.abort();
+      };
+      await queue.consume(handler, { signal: stop.signal });
+      expect(seen.toSorted()).toEqual(['imported', 'item 1', 'item 2']);
+    });
+
     test('accepts the receipts of that release', async () => {
       const receipt = await storeItems(2);
       expect([await queue.extend(receipt), await queue.ack(receipt), await queue.ack(receipt)]).toEqual([
@@ -378,11 +389,17 @@ describe.each(RUNNERS)('run by %s', (runner) => {
     });
 
     test('stops the workers of that release with a clear error', async () => {
-      await queue.push('new');
+      const [itemId, token] = (await storeItems(2)).split('-');
       const { id: lease } = await app.lease.grant(600);
-      const request = { key: Buffer.from(ROOT), claim: { limit: 1, lease } };
-      const answer = await app.kv.rpc.unary(services['quoratepb.Recipes'].Run, request, 'write', {});
-      expect(answer.refusal).toBe('has a new layout, and needs a newer client');
+      const { revision } = (await app.kv.range('any')).header;
+      for (const asked of [
+        { claim: { limit: 1, lease } },
+        { ack: { deliveries: [{ id: itemId, token: BigInt(token!) }] } },
+      ]) {
+        const request = { key: Buffer.from(ROOT), ...asked };
+        const answer = await app.kv.rpc.unary(services['quoratepb.Recipes'].Run, request, 'write', {});
+        expect([answer.refusal, Number(answer.header?.revision)]).toEqual(['needs a newer client', revision]);
+      }
     });
   });
 
@@ -489,32 +506,18 @@ test('of the pushes that share a write, a quota refuses only those that do not f
   expect(pushes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
 });
 
-test('a waiter renews its place on one stream, opens another if that ends, and closes it when it leaves', async () => {
+test('a waiter renews its place after a third of its TTL, and no longer once it has left', async () => {
   const keys = client.namespace('waiter/');
-  const program = new Program(keys);
-  const queue = new Queue(
-    { ...program, lease: keys.lease, waitForChange: (...all) => keys.waitForChange(...all) },
-    'q',
-  );
-  // The place must outlast any stall of the machine.
-  const grant = keys.lease.grant.bind(keys.lease);
-  using _ = vi.spyOn(keys.lease, 'grant').mockImplementation(() => grant(600));
   using opened = vi.spyOn(keys.lease, 'keepAlive');
+  const queue = new Queue(keys, 'q');
   const taken = queue.take();
-  const [waiter] = await eventually(async () => {
-    const { kvs } = await keys.kv.range(prefix(`${ROOT}waiters/`));
-    expect(kvs).toHaveLength(1);
-    return kvs;
-  });
-  const tick = () => program.fire(10_000 / 3);
-  const streams = () =>
-    opened.mock.results.map(({ value }) => value).filter(({ id, ended }) => id === waiter!.lease && !ended);
-  for (const _ of upTo(2)) tick();
-  expect(streams()).toHaveLength(1);
-  streams()[0].stop();
-  tick();
-  expect(streams()).toHaveLength(1);
+  const [[, options], keepAlive] = await eventually(() => [
+    opened.mock.calls[0]!,
+    opened.mock.results[0]!.value,
+  ]);
+  expect(options!.beginsInMs).toBeLessThanOrEqual(10_000 / 3);
+  expect((await keepAlive[Symbol.asyncIterator]().next()).value).toMatchObject({ ttlSec: 10 });
   await queue.push('item');
   await taken;
-  expect(streams()).toHaveLength(0);
+  expect(keepAlive.ended).toBe(true);
 });

@@ -2,6 +2,7 @@
 
 export { MAX_RESULT_BYTES } from '@quorate/procedures';
 export { jsonField, toText } from './base/bytes.ts';
+export { repeat } from './base/clock.ts';
 export { ClientError, fromStatus, localError } from './base/errors.ts';
 export { between, type KeyRange, type KeySelector, keyAfter, prefix, toRange } from './base/range.ts';
 export { KeyValue } from './base/response.ts';

@@ -5,7 +5,6 @@ import { EMPTY_BYTES } from '@quorate/proto';
 import { type Bytes, concatBytes, toBytes } from './base/bytes.ts';
 import type { Clock } from './base/clock.ts';
 import type { AbortOptions, CallOptions } from './base/options.ts';
-import { printable } from './base/printable.ts';
 import { type KeySelector, toRange } from './base/range.ts';
 import {
   type LeaderOptions,
@@ -23,7 +22,7 @@ import { openView, type View } from './data/view.ts';
 import type { Keyspace } from './keyspace/keyspace.ts';
 import { KeyPrefix } from './kv/key-prefix.ts';
 import { Kv } from './kv/kv.ts';
-import type { Leases } from './lease/lease.ts';
+import { Leases } from './lease/lease.ts';
 import { withPermit } from './recipes/permits.ts';
 import { RateLimiter } from './recipes/rate-limit/rate-limiter.ts';
 import type { ScheduleOptions, TickScope } from './recipes/schedule/schedule.ts';
@@ -201,14 +200,9 @@ class Nested extends Namespace {
     this.#parent = parent;
     this.#own = new KeyPrefix(this.keyPrefix.subarray(parent.keyPrefix.length));
     this.rpc = parent.rpc;
-    this.kv = new Kv(new KeyPrefix(this.keyPrefix).caller(this.rpc));
-    // All namespaces renew their leases on the client's one stream.
-    this.lease = Object.create(parent.lease);
-    this.lease.timeToLive = async (id, options) => {
-      const info = await parent.lease.timeToLive(id, options);
-      const keys = info.keys.filter((key) => this.#own.contains(key)).map((key) => this.#own.strip(key));
-      return printable({ ...info, keys });
-    };
+    const whole = new KeyPrefix(this.keyPrefix);
+    this.kv = new Kv(whole.caller(this.rpc));
+    this.lease = new Leases(this.rpc, whole);
   }
 
   watch(selector: KeySelector, options?: WatchOptions): Watch {

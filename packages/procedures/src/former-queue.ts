@@ -1,6 +1,6 @@
 /**
  * The claim and the acknowledgement of the first layout of queues, whose keys `queue/migrate.ts` describes.
- * Old logs hold them, and only clients of an earlier release ask for them.
+ * Old logs hold them, and no member proposes them any more.
  */
 import type { QueueAck, QueueClaim, QueueDelivery } from '@quorate/proto';
 import {
@@ -13,7 +13,7 @@ import {
 } from './procedure.ts';
 
 /** An ack deletes three keys of each item, and these must fit in etcd's 128 operations of a transaction. */
-export const MAX_QUEUE_BATCH = 40;
+const MAX_QUEUE_BATCH = 40;
 const QUEUE_ITEM_ID = /^\d{16}$/;
 
 const ITEMS = 'items/';

@@ -17,6 +17,9 @@ export type Rules<Options> = { readonly [Name in keyof Options]-?: Rule };
 
 const rule = (expected: string, accepts: Rule['accepts']): Rule => ({ expected, accepts });
 
+const span = (min: number, max: number): string =>
+  max === Number.POSITIVE_INFINITY ? `of ${min} or more` : `from ${min} to ${max}`;
+
 export const is = {
   boolean: rule('true or false', (value) => typeof value === 'boolean'),
   number: rule('a number', (value) => typeof value === 'number' && !Number.isNaN(value)),
@@ -39,6 +42,13 @@ export const is = {
   signal: rule('an AbortSignal', (value) => typeof (value as AbortSignal | null)?.aborted === 'boolean'),
   /** For a value that is checked where it is used. */
   anything: rule('anything', () => true),
+  within: (min: number, max: number): Rule =>
+    rule(`a number ${span(min, max)}`, (value) => typeof value === 'number' && value >= min && value <= max),
+  wholeNumber: (min: number, max: number): Rule =>
+    rule(
+      `a whole number ${span(min, max)}`,
+      (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
+    ),
   oneOf: (...names: readonly string[]): Rule =>
     rule(names.map((name) => `'${name}'`).join(' or '), (value) => names.includes(value as string)),
 };

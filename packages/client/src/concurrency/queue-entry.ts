@@ -3,14 +3,14 @@ import { errorFacts } from '@quorate/proto';
 import { concatBytes } from '../base/bytes.ts';
 import type { Timer } from '../base/clock.ts';
 import { ClientError, localError } from '../base/errors.ts';
+import type { Place } from '../base/local-lines.ts';
 import { printable } from '../base/printable.ts';
 import type { KeyValue } from '../base/response.ts';
 import { eventsAfter, readWithLeader } from '../keyspace/following.ts';
 import { absolute } from '../kv/key-prefix.ts';
 import { type Comparison, compare, op } from '../kv/txn.ts';
 import type { LeaseSession } from './lease-session.ts';
-import type { Place } from './local-line.ts';
-import type { QueueKeys } from './queue-keys.ts';
+import type { Listed, QueueKeys } from './queue-keys.ts';
 import { slotOf, type Ticket } from './queue-slot.ts';
 
 /** Most holders are done before this time, and need no watch on their key. A later watch misses nothing. */
@@ -25,7 +25,7 @@ export interface Head {
   /** How many keys are at the head together. */
   readonly limit: number;
   readonly ticket: Ticket;
-  readonly place: Place | undefined;
+  readonly place: Place<Listed> | undefined;
   readonly key: Uint8Array;
   readonly createRevision: number;
   /** The revision at which it was seen there. */

@@ -10,6 +10,7 @@
  */
 import { idOf } from '../base/bytes.ts';
 import type { Timer } from '../base/clock.ts';
+import { linesOf } from '../base/local-lines.ts';
 import type { TxnResult } from '../base/response.ts';
 import { isOutage, throughOutages } from '../base/waiting.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -22,13 +23,9 @@ const slotsBySession = new WeakMap<LeaseSession, Map<string, QueueSlot>>();
 
 /** The caller must use the slot at once, since an unused one is forgotten. */
 export function slotOf(client: Keyspace, session: LeaseSession, key: Uint8Array): QueueSlot {
-  const slots = slotsBySession.get(session) ?? new Map<string, QueueSlot>();
-  slotsBySession.set(session, slots);
+  const slots = slotsBySession.getOrInsertComputed(session, () => new Map());
   const id = idOf(client.keyPrefix) + idOf(key);
-  const slot: QueueSlot =
-    slots.get(id) ?? new QueueSlot(client, session, key, () => slots.get(id) === slot && slots.delete(id));
-  slots.set(id, slot);
-  return slot;
+  return slots.getOrInsertComputed(id, () => new QueueSlot(client, session, key, id));
 }
 
 /** One caller's claim to the slot. */
@@ -43,35 +40,30 @@ export class QueueSlot {
   readonly #client: Keyspace;
   readonly #session: LeaseSession;
   readonly #key: Uint8Array;
-  readonly #forget: () => void;
-  /** What admits each caller, in order. The first one may use the key. */
-  readonly #callers = new Set<() => void>();
+  readonly #id: string;
   readonly #deletions = new Set<Promise<void>>();
   /** Set while the clean-up is still to be repeated. */
   #lateTimer: Timer | undefined;
 
-  constructor(client: Keyspace, session: LeaseSession, key: Uint8Array, forget: () => void) {
+  constructor(client: Keyspace, session: LeaseSession, key: Uint8Array, id: string) {
     this.#client = client;
     this.#session = session;
     this.#key = key;
-    this.#forget = forget;
+    this.#id = id;
   }
 
   /** Whether a caller of this session holds the key or waits for it. */
   get isTaken(): boolean {
-    return this.#callers.size > 0;
+    return linesOf(this.#session).has(this.#id);
   }
 
   enter(): Ticket {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    if (this.#callers.add(resolve).size === 1) resolve();
+    const place = linesOf(this.#session).enter(this.#id);
     const leave = (): void => {
-      this.#callers.delete(resolve);
-      const [admitNext] = this.#callers;
-      admitNext?.();
+      place.leave();
       this.#forgetIfUnused();
     };
-    return { admitted: promise.then(() => Promise.all(this.#deletions)), leave };
+    return { admitted: Promise.resolve(place.admitted).then(() => Promise.all(this.#deletions)), leave };
   }
 
   /**
@@ -114,7 +106,9 @@ export class QueueSlot {
   }
 
   #forgetIfUnused(): void {
-    if (!this.isTaken && this.#deletions.size === 0 && this.#lateTimer === undefined) this.#forget();
+    const slots = slotsBySession.get(this.#session)!;
+    const isUnused = !this.isTaken && this.#deletions.size === 0 && this.#lateTimer === undefined;
+    if (isUnused && slots.get(this.#id) === this) slots.delete(this.#id);
   }
 
   #delete(revision: number, ...reads: readonly Op[]): Promise<TxnResult> {

@@ -81,7 +81,7 @@ interface Held<T> {
 export const HOLD_RULES: Rules<HoldOptions> = { ttlSec: is.positive, signal: is.signal };
 const LOCK_RULES: Rules<LockOptions> = {
   ...HOLD_RULES,
-  waitMs: { expected: 'a number of 0 or more', accepts: (value) => typeof value === 'number' && value >= 0 },
+  waitMs: is.within(0, Number.POSITIVE_INFINITY),
 };
 const LEADER_RULES: Rules<LeaderOptions> = { ...HOLD_RULES, value: is.bytes };
 const DEFAULT_TTL_SEC = 10;
@@ -198,7 +198,7 @@ async function takeTurn(
   const queue = `${idOf(client.keyPrefix)}${idOf(name)} ${limit}`;
   const attempt = async () => {
     throwIfAborted(signal);
-    const loan = poolOf(client).lend(queue, limit, ttlSec);
+    const loan = poolOf(client).lend(queue, ttlSec);
     try {
       const session = await (signal ? unlessAborted(() => loan.session, signal) : loan.session);
       const request = {
@@ -207,7 +207,7 @@ async function takeTurn(
         value: '',
         limit,
         agreement,
-        line: loan.line,
+        line: queue,
         signal,
         impatience,
         waits: true,

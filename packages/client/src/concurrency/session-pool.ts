@@ -8,16 +8,15 @@
  * keeps no program running. Then it is retired: it is renewed while it has callers, and revoked after them.
  */
 import type { Timer } from '../base/clock.ts';
+import { inTurn, linesOf } from '../base/local-lines.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { grantSessionLease, LeaseSession } from './lease-session.ts';
-import { LocalLine } from './local-line.ts';
 
 /** With authentication, each write under a lease checks all of that lease's keys. */
 const MAX_CALLERS = 100;
 
 export interface Loan {
   readonly session: Promise<LeaseSession>;
-  readonly line: LocalLine;
   /** @param isSuspect whether the lease may be gone, or may still have the caller's key */
   giveBack(isSuspect: boolean): void;
 }
@@ -31,14 +30,6 @@ interface Pooled {
   timer?: Timer;
 }
 
-/** A queue in which some callers stand. */
-interface Wanted {
-  readonly line: LocalLine;
-  loans: number;
-  /** The session of the latest caller. */
-  latest?: Promise<LeaseSession>;
-}
-
 const pools = new WeakMap<object, SessionPool>();
 
 /** All namespaces of a client share one pool. */
@@ -50,7 +41,6 @@ export class SessionPool {
   readonly #client: Keyspace;
   /** Those that are not retired. */
   readonly #sessions = new Set<Pooled>();
-  readonly #lines = new Map<string, Wanted>();
 
   constructor(client: Keyspace) {
     this.#client = client;
@@ -60,8 +50,8 @@ export class SessionPool {
     });
   }
 
-  /** @param queue stands for the queue's name in the whole store @param limit how many may hold it */
-  lend(queue: string, limit: number, ttlSec: number): Loan {
+  /** @param queue stands for the queue's name in the whole store  */
+  lend(queue: string, ttlSec: number): Loan {
     const nowMs = this.#client.rpc.clock.monotonicMs();
     const fits = (each: Pooled): boolean =>
       each.ttlSec === ttlSec &&
@@ -70,16 +60,11 @@ export class SessionPool {
       !each.queues.has(queue);
     const pooled = this.#sessions.values().find(fits) ?? this.#open(ttlSec);
     pooled.queues.add(queue);
-    const shared = this.#lines.getOrInsertComputed(queue, () => ({ line: new LocalLine(limit), loans: 0 }));
-    shared.loans++;
     // A caller whose session is ready must not overtake one that still waits for its grant.
-    const own = (): Promise<LeaseSession> => pooled.session;
-    shared.latest = shared.latest?.then(own, own) ?? pooled.session;
+    const place = linesOf(this).enter(queue);
     return {
-      session: shared.latest,
-      line: shared.line,
+      session: inTurn([place], undefined, () => pooled.session).finally(() => place.leave()),
       giveBack: (isSuspect) => {
-        if (--shared.loans === 0) this.#lines.delete(queue);
         pooled.queues.delete(queue);
         if (isSuspect || !this.#sessions.has(pooled)) this.#retire(pooled);
       },

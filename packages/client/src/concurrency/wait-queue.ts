@@ -1,10 +1,11 @@
 /**
  * The wait queue behind locks, permits and elections. A caller waits first for the others of its session
- * (`queue-slot.ts`), then for those of its client (`local-line.ts`), and then in the cluster
+ * (`queue-slot.ts`), then for those of its client (`base/local-lines.ts`), and then in the cluster
  * (`queue-keys.ts`), where it waits for the keys directly ahead of its own.
  */
 import { type Bytes, idOf } from '../base/bytes.ts';
 import { localError } from '../base/errors.ts';
+import { linesOf, type Place } from '../base/local-lines.ts';
 import type { CallOptions } from '../base/options.ts';
 import { anySignal, isOutage, throughOutages, throwIfAborted, unlessAborted } from '../base/waiting.ts';
 import { eventsAfter, readWithLeader } from '../keyspace/following.ts';
@@ -12,7 +13,6 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { compare, op } from '../kv/txn.ts';
 import type { Agreement } from './agreement.ts';
 import type { LeaseSession } from './lease-session.ts';
-import type { LocalLine, Place } from './local-line.ts';
 import { type Head, sessionExpired } from './queue-entry.ts';
 import { type Listed, QueueKeys } from './queue-keys.ts';
 import { type QueueSlot, slotOf } from './queue-slot.ts';
@@ -26,7 +26,8 @@ export interface Request {
   /** How many may hold it at once. Default: 1. */
   readonly limit?: number;
   readonly agreement?: Agreement | undefined;
-  readonly line?: LocalLine;
+  /** The line of its client's callers. One with `limit` of them ahead neither reads nor watches. */
+  readonly line?: string;
   readonly signal?: AbortSignal | undefined;
   /** Like `signal`, but it ends only the wait for others. What is free is still taken. */
   readonly impatience?: AbortSignal | undefined;
@@ -57,7 +58,7 @@ export async function reachHead(session: LeaseSession, request: Request): Promis
   const either = anySignal(session.signal, signal);
   let mayHaveKey = false;
   let joined: Joined | undefined;
-  let place: Place | undefined;
+  let place: Place<Listed> | undefined;
   const leave = async (): Promise<void> => {
     const deletion = joined === undefined ? slot.cleanUp() : slot.release(joined.createRevision);
     ticket.leave();
@@ -71,7 +72,7 @@ export async function reachHead(session: LeaseSession, request: Request): Promis
     const join = (): Promise<Joined> => enqueue(session, queue, slot, key, request);
     joined = await (waits ? throughOutages(join, { signal: either, clock: client.rpc.clock }) : join());
     const { createRevision } = joined;
-    place = request.line?.enter(createRevision);
+    if (request.line) place = linesOf(client.rpc).enter(request.line, limit, createRevision);
     const seenRevision =
       joined.seenRevision ?? (await awaitTurn(queue, createRevision, place, request, either));
     if (seenRevision === null) return await leave().then(() => null);
@@ -127,14 +128,15 @@ async function enqueue(
 async function awaitTurn(
   queue: QueueKeys,
   createRevision: number,
-  place: Place | undefined,
+  place: Place<Listed> | undefined,
   { limit = 1, impatience, waits }: Request,
   signal: AbortSignal,
 ): Promise<number | null> {
   const waiting = anySignal(signal, impatience);
-  const woken = place?.woken;
-  const heldAt = woken ? await unlessAborted(() => woken, waiting) : null;
-  if (heldAt !== null) return heldAt;
+  const admitted = place?.admitted;
+  // The caller that has left may have seen this key among the holders.
+  const front = admitted && (await unlessAborted(() => admitted, waiting));
+  if (front?.kvs.some((kv) => kv.createRevision === createRevision)) return front.revision;
   const look = (call: CallOptions): Promise<Listed> => queue.upTo(createRevision, limit + 1, call);
   for (;;) {
     const { kvs, revision } = await (waits ? readWithLeader(queue.client, look, signal) : look({ signal }));

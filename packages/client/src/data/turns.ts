@@ -5,9 +5,9 @@
  * waits for its own turn. Otherwise a caller that has just won would win again while the losers pause.
  */
 
-import { concatBytes, idOf } from '../base/bytes.ts';
-import type { Clock } from '../base/clock.ts';
-import { isOutage, unlessAborted } from '../base/waiting.ts';
+import { idOf } from '../base/bytes.ts';
+import type { Clock, Timer } from '../base/clock.ts';
+import { inTurn, type LocalLines, linesOf, type Place } from '../base/local-lines.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 
 /**
@@ -23,25 +23,20 @@ export interface Footprint {
   readonly writtenKeys: readonly Uint8Array[];
 }
 
-/**
- * For each claimed key, what resolves when its last claim and all earlier ones have ended. It resolves with
- * true after an outage, in which each would otherwise wait for the timeouts of all before it.
- */
-type Claims = Map<string, Promise<boolean>>;
-
-const claimsOfClient = new WeakMap<object, Claims>();
-
 /** The place of one call of `transact` among the others. */
 export class Turn {
-  readonly #claims: Claims;
+  readonly #lines: LocalLines;
   readonly #keyPrefix: Uint8Array;
   readonly #clock: Clock;
   readonly #beganMs: number;
-  /** Null until it has lost. */
-  #place: { readonly begins: Promise<unknown>; readonly end: (isOutage: boolean) => void } | null = null;
+  /** Its places at the keys that it writes. Null until it has lost. */
+  #awaited: Place[] | null = null;
+  /** Those, and its places at the keys that it only reads. */
+  readonly #places: Place[] = [];
+  #timer: Timer | undefined;
 
   constructor({ rpc, keyPrefix }: Keyspace) {
-    this.#claims = claimsOfClient.getOrInsertComputed(rpc, () => new Map());
+    this.#lines = linesOf(rpc);
     this.#keyPrefix = keyPrefix;
     this.#clock = rpc.clock;
     this.#beganMs = rpc.clock.monotonicMs();
@@ -49,53 +44,34 @@ export class Turn {
 
   /** Whether this run would overtake a transaction that waits. One that has read nothing cannot contend. */
   mustYield(run: Footprint): boolean {
-    if (this.#place !== null || this.#claims.size === 0 || run.readKeys.length === 0) return false;
-    return this.#claimsOn(run.writtenKeys).length > 0;
+    if (this.#awaited !== null || run.readKeys.length === 0) return false;
+    return run.writtenKeys.some((key) => this.#lines.has(this.#lineOf(key)));
   }
 
   /** Call it after each loss. Only the first one counts. */
   claim({ readKeys, writtenKeys }: Footprint): void {
-    if (this.#place !== null) return;
-    const claims = this.#claims;
-    const ended = Promise.withResolvers<boolean>();
+    if (this.#awaited !== null) return;
+    const written = new Set(writtenKeys.map((key) => this.#lineOf(key)));
+    const read = new Set(readKeys.map((key) => this.#lineOf(key))).difference(written);
+    this.#awaited = Array.from(written, (name) => this.#lines.enter(name));
+    this.#places.push(...this.#awaited, ...Array.from(read, (name) => this.#lines.enter(name)));
     const maxMs = Math.max(MAX_TURN_MS, MAX_TURN_RUNS * (this.#clock.monotonicMs() - this.#beganMs));
-    const begins = Promise.all(this.#claimsOn(writtenKeys)).then((outages) => {
-      if (outages.includes(true)) ended.resolve(true);
-      const timer = this.#clock.setTimer(maxMs, () => ended.resolve(false));
-      void ended.promise.then(() => timer.cancel());
+    void Promise.all(this.#awaited.map(({ admitted }) => admitted)).then(() => {
+      if (this.#places.length > 0) this.#timer = this.#clock.setTimer(maxMs, () => this.release());
     });
-    this.#place = { begins, end: ended.resolve };
-    for (const id of new Set(readKeys.map((key) => this.#idOf(key)))) {
-      const claim = Promise.all([claims.get(id), ended.promise]).then((outages) => {
-        if (claims.get(id) === claim) claims.delete(id);
-        return outages.includes(true);
-      });
-      claims.set(id, claim);
-    }
   }
 
   /** Runs an attempt, after the transactions that are ahead of this one. */
-  async take<T>(attempt: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-    const place = this.#place;
-    if (place === null) return attempt();
-    await unlessAborted(() => place.begins, signal);
-    try {
-      return await attempt();
-    } catch (error) {
-      place.end(isOutage(error));
-      throw error;
-    }
+  take<T>(attempt: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    return inTurn(this.#awaited ?? [], signal, attempt);
   }
 
   release(): void {
-    this.#place?.end(false);
+    this.#timer?.cancel();
+    for (const place of this.#places.splice(0)) place.leave();
   }
 
-  #claimsOn(keys: readonly Uint8Array[]): Promise<boolean>[] {
-    return keys.flatMap((key) => this.#claims.get(this.#idOf(key)) ?? []);
-  }
-
-  #idOf(key: Uint8Array): string {
-    return idOf(concatBytes(this.#keyPrefix, key));
+  #lineOf(key: Uint8Array): string {
+    return `transaction ${idOf(this.#keyPrefix)}${idOf(key)}`;
   }
 }

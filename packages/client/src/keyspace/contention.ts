@@ -4,19 +4,14 @@
  * random pauses keep those of different clients apart.
  */
 import { type Clock, systemClock } from '../base/clock.ts';
-import { ClientError } from '../base/errors.ts';
-import { sleep, unlessAborted } from '../base/waiting.ts';
+import { inTurn, linesOf } from '../base/local-lines.ts';
+import { sleep } from '../base/waiting.ts';
 
 const MAX_PAUSE_MS = 1_000;
 /** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
 const MAX_PAUSE_ATTEMPTS = 10;
 /** The most attempts that a caller makes without a pause. */
 const MAX_STREAK = 16;
-
-/** For each key, what wakes its callers, in order. The first has its turn. */
-type Lines = Map<string, Set<() => void>>;
-
-const linesOfGroup = new WeakMap<object, Lines>();
 
 /** @param attempt returns null if another caller was faster */
 export async function contend<T>(
@@ -25,10 +20,11 @@ export async function contend<T>(
   signal: AbortSignal | undefined,
   attempt: () => Promise<T | null>,
 ): Promise<T> {
-  const group = client.group ?? client;
-  const lines: Lines = linesOfGroup.get(group) ?? new Map();
-  linesOfGroup.set(group, lines);
-  return untilWon(client.clock ?? systemClock, signal, attempt, (timed) => inTurn(lines, key, signal, timed));
+  const lines = linesOf(client.group ?? client);
+  return untilWon(client.clock ?? systemClock, signal, attempt, (timed) => {
+    const place = lines.enter(key);
+    return inTurn([place], signal, timed).finally(() => place.leave());
+  });
 }
 
 /**
@@ -63,31 +59,5 @@ export async function untilWon<T>(
     if (pauseMs === limitMs) streak = Math.min(2 * streak, MAX_STREAK);
     untilPause = streak;
     await sleep(Math.random() * pauseMs, signal, clock);
-  }
-}
-
-async function inTurn<T>(
-  lines: Lines,
-  key: string,
-  signal: AbortSignal | undefined,
-  work: () => Promise<T>,
-): Promise<T> {
-  const turn = Promise.withResolvers<void>();
-  const line = lines.get(key) ?? new Set();
-  lines.set(key, line.add(turn.resolve));
-  try {
-    if (line.size > 1) await unlessAborted(() => turn.promise, signal);
-    return await work();
-  } catch (error) {
-    // In an outage, each would otherwise wait for the timeouts of all before it.
-    const isOutage =
-      error instanceof ClientError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.status);
-    if (isOutage) for (const wake of line) wake();
-    throw error;
-  } finally {
-    line.delete(turn.resolve);
-    const [wakeNext] = line;
-    if (wakeNext === undefined) lines.delete(key);
-    else wakeNext();
   }
 }

@@ -44,6 +44,14 @@ export interface KeepAliveOptions {
   readonly deadlineMs?: number;
   /** @internal The same on the client's clock. */
   readonly lastsUntilMs?: number;
+  /** @internal The time until the first renewal. A lease that is stopped before it needs no stream. */
+  readonly beginsInMs?: number;
+}
+
+export interface RenewalListener {
+  onRenewed(): void;
+  /** The lease has ended, or has not been renewed in time. It is told once. */
+  onLost(): void;
 }
 
 /**
@@ -67,7 +75,8 @@ export class KeepAliveState implements KeepAlive {
 
   readonly #hub: KeepAliveHub;
   readonly #kept: Disposable | undefined;
-  readonly #settleLost: { resolve: () => void; reject: (error: Error) => void };
+  readonly #loss = Promise.withResolvers<void>();
+  #beginning: Timer | undefined;
   readonly #signal: AbortSignal | undefined;
   /** Only the latest renewal is buffered for the reader. */
   #newest: Renewal | null = null;
@@ -79,13 +88,16 @@ export class KeepAliveState implements KeepAlive {
     this.#hub = hub;
     this.#kept = hub.clock.keep?.(id);
     this.deadlineMs = deadlineMs;
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    promise.catch(() => {});
-    this.lost = promise;
-    this.#settleLost = { resolve, reject };
+    this.lost = this.#loss.promise;
+    this.lost.catch(() => {});
     this.#signal = signal;
     signal?.addEventListener('abort', this.#onAbort, { once: true });
     if (signal?.aborted) soon(this.#onAbort);
+  }
+
+  begin(delayMs: number): void {
+    if (delayMs > 0) this.#beginning = this.#hub.clock.setTimer(delayMs, () => this.#hub.add(this));
+    else this.#hub.add(this);
   }
 
   get ended(): boolean {
@@ -130,9 +142,10 @@ export class KeepAliveState implements KeepAlive {
     this.#end = { error };
     this.#signal?.removeEventListener('abort', this.#onAbort);
     this.#kept?.[Symbol.dispose]();
+    this.#beginning?.cancel();
     this.#hub.remove(this);
-    if (error) this.#settleLost.reject(error);
-    else this.#settleLost.resolve();
+    if (error) this.#loss.reject(error);
+    else this.#loss.resolve();
     this.#notify();
   }
 

@@ -1,8 +1,7 @@
 import { checkOptions } from '../base/check-options.ts';
 import { type RecipeClient, type SessionOptions, WAIT_RULES, Wait, type WaitOptions } from './client.ts';
 import { createKey } from './keys.ts';
-import { Name } from './schemas.ts';
-import { validate } from './validation.ts';
+import { checkName } from './names.ts';
 
 /** Blocks any number of waiters while it is held. It is held while its key exists. */
 export class Barrier {
@@ -11,7 +10,7 @@ export class Barrier {
 
   constructor(client: RecipeClient, name: string) {
     this.#client = client;
-    this.#key = `/quorate/barriers/${validate(Name, name)}`;
+    this.#key = `/quorate/barriers/${checkName(name)}`;
   }
 
   /** @returns false if it was already held */

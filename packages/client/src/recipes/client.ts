@@ -1,6 +1,6 @@
 /** What the recipes need from a client, and the helpers they share. */
 import { is, type Rules } from '../base/check-options.ts';
-import { type Clock, systemClock } from '../base/clock.ts';
+import { type Clock, systemClock, type Timer } from '../base/clock.ts';
 import { ClientError, localError } from '../base/errors.ts';
 import type { AbortOptions, CallOptions } from '../base/options.ts';
 import type { KeySelector } from '../base/range.ts';
@@ -8,7 +8,7 @@ import type { KeyValue, RangeResult, TxnResult } from '../base/response.ts';
 import type { Tracer } from '../base/tracer.ts';
 import { isHistoryLost, throughOutages, unlessAborted } from '../base/waiting.ts';
 import type { Kv } from '../kv/kv.ts';
-import type { KeepAlive } from '../lease/keep-alive.ts';
+import type { RenewalListener } from '../lease/keep-alive.ts';
 
 /**
  * A `Client` or a `Namespace` is one. A member has its own, in-process, to run the same recipes for HTTP
@@ -20,8 +20,12 @@ export interface RecipeClient {
     grant(ttlSec: number): Promise<{ readonly id: bigint; readonly ttlSec: number }>;
     revoke(id: bigint): Promise<unknown>;
     keepAliveOnce(id: bigint): Promise<{ readonly ttlSec: number }>;
-    /** A member's own client needs none, since its calls open no streams. */
-    keepAlive?(id: bigint): KeepAlive;
+    /**
+     * @internal Renews a lease after each third of its TTL, until it is lost or the timer is cancelled.
+     * @param askedMs when the lease was asked for, which is no later than its time began
+     * @param listener for a queue's worker, which a member's own client never runs
+     */
+    keepGranted(id: bigint, ttlSec: number, askedMs: number, listener?: RenewalListener): Timer;
   };
   /** Where its time comes from. Default: the system's clock. */
   readonly clock?: Clock;

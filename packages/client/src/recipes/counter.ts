@@ -1,16 +1,18 @@
 import { addToCounter, parseCounter } from '@quorate/procedures';
 import type { CounterAdd } from '@quorate/proto';
+import { toBytes } from '../base/bytes.ts';
 import { checkOptions } from '../base/check-options.ts';
 import { localError } from '../base/errors.ts';
 import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
 import { hasCode, throwIfAborted, unlessAborted } from '../base/waiting.ts';
 import { contend } from '../keyspace/contention.ts';
+import type { Op } from '../kv/txn.ts';
 import { op } from '../kv/txn.ts';
+import { callRun } from '../rpc/run-on-member.ts';
 import { type RecipeClient, Wait } from './client.ts';
 import { Line } from './line.ts';
-import { type ProcedureOutcome, runInClient, runOnMember } from './run-procedure.ts';
-import { Name } from './schemas.ts';
-import { validate } from './validation.ts';
+import { checkName } from './names.ts';
+import { checkRefusal, commitDecision, decideInClient } from './run-procedure.ts';
 
 /** A caller that dies in line holds up the others for this long. */
 const WAITER_TTL_SEC = 3;
@@ -22,7 +24,7 @@ export class Counter {
 
   constructor(client: RecipeClient, name: string) {
     this.#client = client;
-    this.#key = `/quorate/counters/${validate(Name, name)}`;
+    this.#key = `/quorate/counters/${checkName(name)}`;
   }
 
   /** The current value. */
@@ -46,21 +48,36 @@ export class Counter {
     const client = this.#client;
     const key = this.#key;
     const add = { delta: BigInt(delta) };
-    const outcome =
-      (await runOnMember(client, { key, add })) ??
-      (await contend(client, key, signal, () =>
-        this.#addInLine(add, signal).catch((error: unknown) => {
-          // A user who may write only the counter's own key competes without a place in the line.
-          if (hasCode(error, 'PERMISSION_DENIED')) return runInClient(client, key, addToCounter(add), signal);
-          if (hasCode(error, 'LEASE_NOT_FOUND')) return null;
-          throw error;
-        }),
-      ));
-    return outcome.sum!;
+    const response = await callRun(client.kv.rpc, { key: toBytes(key), add });
+    checkRefusal(key, response?.refusal);
+    if (response !== null) return Number(response.sum);
+    return contend(client, key, signal, () =>
+      this.#addInLine(add, signal).catch((error: unknown) => {
+        // A user who may write only the counter's own key competes without a place in the line.
+        if (hasCode(error, 'PERMISSION_DENIED')) return this.#addInClient(add, signal);
+        if (hasCode(error, 'LEASE_NOT_FOUND')) return null;
+        throw error;
+      }),
+    );
+  }
+
+  /** @returns the sum, or null, without effect, if another caller was faster */
+  async #addInClient(
+    add: CounterAdd,
+    signal: AbortSignal | undefined,
+    ...alongside: readonly Op[]
+  ): Promise<number | null> {
+    const { kv } = this.#client;
+    const decision = await decideInClient(kv, this.#key, addToCounter(add), { signal });
+    if (decision === null) return null;
+    checkRefusal(this.#key, decision.result.refusal);
+    return (await commitDecision(kv, this.#key, decision, {}, ...alongside)) === null
+      ? null
+      : decision.result.sum!;
   }
 
   /** A caller that finds others waiting, or loses to another, waits for its turn. So none is kept out. */
-  async #addInLine(add: CounterAdd, signal: AbortSignal | undefined): Promise<ProcedureOutcome> {
+  async #addInLine(add: CounterAdd, signal: AbortSignal | undefined): Promise<number> {
     const client = this.#client;
     const line = new Line(client, `${this.#key}/waiters/`, WAITER_TTL_SEC);
     const wait = new Wait(client, { signal });
@@ -69,8 +86,8 @@ export class Counter {
         const standing = await unlessAborted(() => line.read(), signal);
         if (standing.ahead === 0) {
           const leaving = standing.isInLine ? [op.delete(line.key)] : [];
-          const outcome = await runInClient(client, this.#key, addToCounter(add), signal, ...leaving);
-          if (outcome !== null) return outcome;
+          const sum = await this.#addInClient(add, signal, ...leaving);
+          if (sum !== null) return sum;
         }
         if (!standing.isInLine) await line.join(standing);
         else if (standing.predecessor !== null) await wait.forChange(standing.predecessor, standing.revision);

@@ -22,7 +22,7 @@ export {
   type QueueOptions,
   type TakeOptions,
 } from './queue/queue.ts';
-export { QUEUES_PREFIX } from './queue/root.ts';
+export { QUEUES_PREFIX } from './queue/run-step.ts';
 export { listRateLimiters, type RateLimiterStatus } from './rate-limit/rate-limiter.ts';
 export { listSchedules, readSchedule, type ScheduleStatus } from './schedule/progress.ts';
 export { SERVICES_PREFIX } from './service-records.ts';

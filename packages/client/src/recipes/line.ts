@@ -5,11 +5,10 @@
  * The line decides who goes next, and no more. Nothing is lost if two waiters both think that they are first.
  */
 import { toBytes } from '../base/bytes.ts';
-import { type Timer, upkeepOf } from '../base/clock.ts';
+import type { Timer } from '../base/clock.ts';
 import { between, type KeySelector, keyAfter, prefix } from '../base/range.ts';
 import type { TxnResult } from '../base/response.ts';
 import { compare, type Op, op } from '../kv/txn.ts';
-import type { KeepAlive } from '../lease/keep-alive.ts';
 import { clockOf, countRead, discard, keysRead, type RecipeClient, renew } from './client.ts';
 
 export interface Standing {
@@ -30,8 +29,6 @@ export class Line {
   #ticket = '';
   #lease = 0n;
   #renewal: Timer | undefined;
-  #kept: Disposable | undefined;
-  #keepAlive: KeepAlive | undefined;
 
   /** @param ttlSec how long a waiter that has died keeps its place */
   constructor(client: RecipeClient, folder: string, ttlSec: number) {
@@ -75,12 +72,11 @@ export class Line {
     // Everybody who is in line has raised the revision. The sign sorts before the names that 0.1 gave.
     this.#ticket ||= `+${String(revision).padStart(16, '0')}`;
     if (this.#lease === 0n || !(await renew(client, this.#lease))) {
+      const askedMs = clockOf(client).monotonicMs();
       this.#lease = (await client.lease.grant(this.#ttlSec)).id;
       this.place = `${this.#ticket}-${this.#lease}`;
-      this.#keepAlive?.stop();
-      this.#kept?.[Symbol.dispose]();
-      this.#kept = upkeepOf(clockOf(client)).keep?.(this.#lease);
-      if (this.#renewal === undefined) this.#renewLater();
+      this.#renewal?.cancel();
+      this.#renewal = client.lease.keepGranted(this.#lease, this.#ttlSec, askedMs);
     }
     await client.kv.put(this.key, '', { lease: this.#lease });
   }
@@ -103,23 +99,6 @@ export class Line {
   /** It never fails, because the key expires by itself. */
   async leave(): Promise<void> {
     this.#renewal?.cancel();
-    this.#kept?.[Symbol.dispose]();
-    this.#keepAlive?.stop();
     if (this.#lease !== 0n) await discard(this.#client, this.#lease);
-  }
-
-  #renewLater(): void {
-    this.#renewal = upkeepOf(clockOf(this.#client)).setTimer((1000 * this.#ttlSec) / 3, () => {
-      this.#renewLater();
-      this.#keepPlace();
-    });
-  }
-
-  /** A stream that stays open costs the server less than one for each renewal. Short waits need neither. */
-  #keepPlace(): void {
-    const client = this.#client;
-    const lease = this.#lease;
-    if (client.lease.keepAlive === undefined) renew(client, lease).catch(() => {});
-    else if (this.#keepAlive?.ended !== false) this.#keepAlive = client.lease.keepAlive(lease);
   }
 }

@@ -5,10 +5,10 @@ import type { KeyValue } from '../base/response.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 
 /** Has no slash, so that the keys of one name never lie inside the range of another. */
-export const NAME: RegExp = /^\w[\w.-]{0,127}$/;
-export const NAME_RULE = 'a name has 1 to 128 letters, digits or "_", with "." and "-" allowed inside';
+const NAME = /^\w[\w.-]{0,127}$/;
+const NAME_RULE = 'a name has 1 to 128 letters, digits or "_", with "." and "-" allowed inside';
 
-/** Needs no schema library, which every client would then load. @throws ClientError INVALID_ARGUMENT */
+/**  @throws ClientError INVALID_ARGUMENT */
 export function checkName(name: string): string {
   if (typeof name === 'string' && NAME.test(name)) return name;
   throw localError('INVALID_ARGUMENT', NAME_RULE);

@@ -1,75 +1,17 @@
-/**
- * Runs a procedure of `@quorate/procedures`: on a member if it can, and otherwise here, with a transaction.
- */
+/** Runs a procedure of `@quorate/procedures` in the client, for a server that cannot run it. */
 
-import type {
-  Procedure,
-  ProcedureDecision,
-  ProcedureFound,
-  ProcedureRead,
-  ProcedureResult,
-  Reading,
-} from '@quorate/procedures';
-import type { RunRequest } from '@quorate/proto';
+import type { ProcedureDecision, ProcedureFound, ProcedureRead, Reading } from '@quorate/procedures';
 import { type Bytes, concatBytes, toBytes } from '../base/bytes.ts';
 import { localError } from '../base/errors.ts';
-import type { AbortOptions } from '../base/options.ts';
+import type { AbortOptions, CallOptions } from '../base/options.ts';
 import { between } from '../base/range.ts';
 import { isHistoryLost, unlessAborted } from '../base/waiting.ts';
 import type { Kv } from '../kv/kv.ts';
 import { type Comparison, compare, type Op, op } from '../kv/txn.ts';
-import { callRun } from '../rpc/run-on-member.ts';
-import { countRead, keysRead, type RecipeClient } from './client.ts';
-
-export interface ProcedureCall extends Partial<Omit<RunRequest, 'key'>> {
-  readonly key: string;
-}
-
-export interface ProcedureOutcome extends ProcedureResult {
-  /** That of its writes. */
-  readonly revision: number;
-}
+import { countRead, keysRead } from './client.ts';
 
 /** The most operations that etcd takes in one transaction. */
 const MAX_READS = 128;
-
-/** @returns null, without effect, if the server is etcd or the cluster has an older member */
-export async function runOnMember(
-  client: RecipeClient,
-  call: ProcedureCall,
-): Promise<ProcedureOutcome | null> {
-  const response = await callRun(client.kv.rpc, { ...call, key: toBytes(call.key) });
-  if (response === null) return null;
-  checkRefusal(call, response.refusal);
-  const { header, sum, deliveries } = response;
-  return { revision: Number(header?.revision), sum: Number(sum), deliveries };
-}
-
-/**
- * @param signal ends the reads, but not the write
- * @param alongside is written in the same transaction
- * @returns null, without effect, if another caller was faster
- */
-export async function runInClient(
-  { kv }: RecipeClient,
-  key: string,
-  procedure: Procedure,
-  signal: AbortSignal | undefined,
-  ...alongside: readonly Op[]
-): Promise<ProcedureOutcome | null> {
-  const decision = await decideInClient(kv, key, procedure, { signal });
-  if (decision === null) return null;
-  const { result, revision } = decision;
-  checkRefusal({ key }, result.refusal);
-  if (decision.writes.length === 0) return { ...result, revision };
-  const { conditions, ops } = asTransaction(key, decision);
-  const { succeeded, header } = await kv
-    .txn()
-    .if(...conditions)
-    .do(...ops, ...alongside)
-    .commit();
-  return succeeded ? { ...result, revision: header.revision } : null;
-}
 
 /** Makes the reads of a procedure. @returns null if a compaction has taken their revision away */
 export async function decideInClient<Decision>(
@@ -114,6 +56,26 @@ export async function decideInClient<Decision>(
   return { ...step.value, revision };
 }
 
+/**
+ * @param alongside is written in the same transaction
+ * @returns the revision of the writes, or null, without effect, if another caller was faster
+ */
+export async function commitDecision(
+  kv: Kv,
+  key: string,
+  decision: ProcedureDecision<unknown>,
+  options: CallOptions = {},
+  ...alongside: readonly Op[]
+): Promise<number | null> {
+  const { conditions, ops } = asTransaction(key, decision);
+  const { succeeded, header } = await kv
+    .txn()
+    .if(...conditions)
+    .do(...ops, ...alongside)
+    .commit(options);
+  return succeeded ? header.revision : null;
+}
+
 export function asTransaction(
   key: Bytes,
   { unchanged, writes }: ProcedureDecision<unknown>,
@@ -127,6 +89,6 @@ export function asTransaction(
   };
 }
 
-export function checkRefusal({ key }: ProcedureCall, refusal = ''): void {
+export function checkRefusal(key: string, refusal = ''): void {
   if (refusal !== '') throw localError('INVALID_ARGUMENT', `${key} ${refusal}`);
 }

@@ -1,13 +1,10 @@
 /** Schemas of arguments. Kept apart so that no exported type of the package mentions valibot. */
 import * as v from 'valibot';
-import { NAME, NAME_RULE } from './names.ts';
 
 const integer = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
 
-export const TtlSec = integer(1, 365 * 24 * 3600);
-
-export const Name = v.pipe(v.string(), v.regex(NAME, NAME_RULE));
+export const MAX_TTL_SEC: number = 365 * 24 * 3600;
 
 /** Names and ids become DNS labels. */
 export const Label = v.pipe(
@@ -77,6 +74,6 @@ export const RegistrationSchema = v.strictObject({
   ),
   meta: v.optional(Meta),
   weight: v.optional(integer(1, 65_535)),
-  ttlSec: v.optional(TtlSec),
+  ttlSec: v.optional(integer(1, MAX_TTL_SEC)),
   check: v.optional(Check),
 });

@@ -2,10 +2,9 @@
 
 import { sha256 } from '@noble/hashes/sha2.js';
 import { checkOptions, is, type Rules } from '../base/check-options.ts';
-import { ClientError, localError } from '../base/errors.ts';
+import { ClientError, isRefusal, localError } from '../base/errors.ts';
 import { ABORT_RULES, type AbortOptions } from '../base/options.ts';
 import { type KeyRange, prefix } from '../base/range.ts';
-import { isTimeout } from '../base/waiting.ts';
 import { compare, op } from '../kv/txn.ts';
 import {
   discard,
@@ -66,7 +65,8 @@ export class ServiceRegistry {
       await client.kv.put(instanceKey(name, id), JSON.stringify(fields), { lease });
     } catch (error) {
       // If the put did happen, a revocation would delete the instance that it has replaced, too.
-      if (ttlSec !== undefined && isRefusal(error)) await discard(client, lease);
+      if (ttlSec !== undefined && error instanceof ClientError && isRefusal(error))
+        await discard(client, lease);
       throw error;
     }
     return { name, id };
@@ -151,12 +151,6 @@ export class ServiceRegistry {
       yield listing;
     }
   }
-}
-
-/** Whether a write has certainly had no effect. */
-function isRefusal(error: unknown): boolean {
-  if (!(error instanceof ClientError) || isTimeout(error)) return false;
-  return error.fromServer && error.retry !== 'if-idempotent' && error.status !== 'CANCELLED';
 }
 
 function defaultId(address: string, port: number): string {

@@ -37,12 +37,9 @@ export async function callRun(
   } catch (error) {
     // This lasts only for an upgrade, or for the first moments of a new cluster.
     if (hasCode(error, 'NOT_CAPABLE')) return null;
-    // An older member takes a procedure that it does not know for one of a queue, and checks those keys.
-    if (
-      hasCode(error, 'PERMISSION_DENIED') &&
-      (request.put ?? request.grant ?? request.rate ?? request.admit)
-    )
-      return null;
+    // A member of feature level 2 takes a procedure that it does not know for one of a queue, and checks
+    // those keys.
+    if (hasCode(error, 'PERMISSION_DENIED') && request.admit) return null;
     if (!(error instanceof ClientError && error.status === 'UNIMPLEMENTED')) throw error;
     refusedAtMs.set(group, callClock.monotonicMs());
     return null;

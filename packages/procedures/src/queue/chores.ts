@@ -15,9 +15,9 @@ function dueBy(folder: 'due' | 'forget', nowMs: number, limit = 0): ProcedureRea
   return span(folder, '', padded(nowMs + 1), limit);
 }
 
-/** Counts each kind of chore, in the order in which they are done. */
-export function choreCounts(nowMs: number): ProcedureRead[] {
-  return [...formerItems(), dueBy('due', nowMs), dueBy('forget', nowMs)];
+/** Counts each kind of chore. */
+export function choreCounts({ nowMs, isConverted }: Plan): ProcedureRead[] {
+  return [dueBy('due', nowMs), dueBy('forget', nowMs), ...(isConverted ? [] : formerItems())];
 }
 
 /**
@@ -26,7 +26,7 @@ export function choreCounts(nowMs: number): ProcedureRead[] {
  * @param counts what `choreCounts` has found
  */
 export function* doChores(plan: Plan, counts: readonly number[]): Reading<void> {
-  const [items = 0, delayed = 0, due = 0, forgotten = 0] = counts;
+  const [due = 0, forgotten = 0, items = 0, delayed = 0] = counts;
   plan.result.isUnfinished = true;
   if (items + delayed > 0) plan.result.hasMoreChores = (yield* migrate(plan)) < items + delayed;
   if (due > 0 && plan.room >= WRITES_EACH) yield* wake(plan, Math.floor(plan.room / WRITES_EACH));

@@ -1,5 +1,5 @@
 /**
- * Moves the items that earlier releases have stored, also those that an older producer goes on pushing:
+ * Converts the items of the first layout, which a stored queue or an export may still have:
  *
  *     items/ID         the value of an item that is ready or delivered
  *     delayed/TIME-ID  the value of a delayed item

@@ -71,6 +71,8 @@ export class Plan {
   grantTtlSec: number | undefined;
   /** Whether a full store refuses the step. All other writes are bounded by those that it would refuse. */
   isCharged = false;
+  /** Whether the step need not look for items of the first layout. */
+  isConverted = false;
   readonly runner: StepContext['runner'];
   readonly level: StepContext['level'];
   readonly revision: number;

@@ -39,13 +39,14 @@ export function* settle(plan: Plan, all: readonly QueueSettlement[]): Reading<vo
     throw new Refusal(`takes results of at most ${MAX_RESULT_BYTES} bytes`);
   const positions = settlements.map(({ position }) => position);
   const sorted = positions.toSorted();
-  const [former, notes, ...claims] = yield [
-    formerItems()[0]!,
+  const [notes, ...claims] = yield [
     span('notes', sorted[0], after(sorted.at(-1)!)),
     // etcd leaves out the lease unless the value is asked for.
     ...positions.map((position) => one(`claims/${position}`, 'values')),
+    ...(plan.isConverted ? [] : [formerItems()[0]!]),
   ];
-  result.isUnfinished = former!.count > 0 && (yield* hasFormerItem(positions)) && (yield* migrate(plan)) > 0;
+  const hasFormer = !plan.isConverted && claims.pop()!.count > 0;
+  result.isUnfinished = hasFormer && (yield* hasFormerItem(positions)) && (yield* migrate(plan)) > 0;
   if (result.isUnfinished) return;
   // Most items have no note, and one count shows that for all of them.
   const noteOfEach =

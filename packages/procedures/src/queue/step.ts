@@ -26,6 +26,8 @@ export function* queueStep(asked: QueueStep, context: StepContext): Reading<Step
   const { nowMs, pushes, settlements } = step;
   const plan = new Plan(context, nowMs, step.take?.knowsTickets);
   const { result } = plan;
+  // Only a worker both settles and takes, and its first take has converted the queue.
+  plan.isConverted = plan.level >= 3 && step.take !== undefined && settlements.length > 0;
   try {
     const times = [nowMs, ...[...pushes, ...settlements].map(({ dueMs }) => dueMs)];
     if (times.some((timeMs) => timeMs < 0n || timeMs > MAX_TIME_MS)) throw new Refusal('got an invalid time');

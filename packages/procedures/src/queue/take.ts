@@ -24,7 +24,7 @@ export function* take(plan: Plan, request: QueueTake): Reading<void> {
   const [stored, waiters, ...chores] = yield [
     one('head', 'values'),
     span('waiters', '', place || null),
-    ...(request.skipsChores ? [] : choreCounts(plan.nowMs)),
+    ...(request.skipsChores ? [] : choreCounts(plan)),
   ];
   const counts = chores.map(({ count }) => count);
   if (counts.some((count) => count > 0)) return yield* doChores(plan, counts);

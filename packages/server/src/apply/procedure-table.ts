@@ -9,7 +9,6 @@ import {
   claimItems,
   grantForKey,
   limitRate,
-  MAX_QUEUE_BATCH,
   MAX_TAKEN,
   type ProcedureDecision,
   putWithTtl,
@@ -124,12 +123,12 @@ const PROCEDURES: {
   },
   rate: RATE,
   admit: { ...RATE, level: () => 3 },
+  // Only old logs hold these two.
   claim: {
     level: () => 1,
     access: (root, { lease }) => accessOfQueue(root, lease),
     cost: () => 'charged-when-applied',
     run: claimItems,
-    repeats: ({ limit }) => 3 * Math.min(limit, MAX_QUEUE_BATCH),
     chargedBytes(root, { lease }, { result: { deliveries = [] } }, { leases, members }) {
       // The state's hash includes the refusal, and here a missing lease comes before a full store.
       if (!members.hasFeature('charged-claims') || (lease !== 0n && !leases.exists(lease))) return 0;
@@ -141,7 +140,6 @@ const PROCEDURES: {
     access: (root) => accessOfQueue(root, null),
     cost: () => 'frees',
     run: ackItems,
-    repeats: ({ deliveries }) => 3 * Math.min(deliveries.length, MAX_QUEUE_BATCH),
   },
 };
 

@@ -8,6 +8,7 @@ import {
   type KeySelector,
   Kv,
   localError,
+  repeat,
   throwIfAborted,
   toRange,
 } from '@quorate/client/internal';
@@ -71,6 +72,9 @@ export class LocalClient implements RecipeClient {
       if (TTL <= 0n) throw fromStatus(Status.NOT_FOUND, errorFacts.LEASE_NOT_FOUND.message);
       return { ttlSec: Number(TTL) };
     },
+    // Its calls open no streams. A waiter that has lost its place notices that when it reads.
+    keepGranted: (id, ttlSec) =>
+      repeat(this.clock, (1000 * ttlSec) / 3, () => this.lease.keepAliveOnce(id).catch(() => {})),
   };
 
   constructor(options: LocalClientOptions) {

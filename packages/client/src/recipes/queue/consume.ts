@@ -1,10 +1,8 @@
-/** What a program gives to `Queue.consume`, and what its handler gets. `worker.ts` does the work. */
-import * as v from 'valibot';
-import { checkOptions, is, type Rules } from '../../base/check-options.ts';
+import { checkOptions, is, type Rule, type Rules } from '../../base/check-options.ts';
+import { localError } from '../../base/errors.ts';
 import type { Transaction } from '../../data/transact.ts';
 import type { Txn } from '../../kv/txn.ts';
-import { TtlSec } from '../schemas.ts';
-import { validate } from '../validation.ts';
+import { MAX_TTL_SEC } from '../schemas.ts';
 
 /** What a handler gets. */
 export interface Job<Value = Uint8Array> {
@@ -93,39 +91,39 @@ export const DEFAULT_RETRIES: Retries = {
   maxAttempts: 5,
   delayMsAfter: (attempt) => Math.min(1_000 * 2 ** (attempt - 1), HOUR_MS),
 };
+
+export const DELAY_RULES: Rules<DelayOptions> = { delayMs: is.within(0, MAX_DELAY_MS) };
+export const TTL_RULE: Rule = is.wholeNumber(1, MAX_TTL_SEC);
 const RULES: Rules<ConsumeOptions> = {
-  concurrency: is.number,
-  maxAttempts: is.number,
+  concurrency: is.wholeNumber(1, Number.POSITIVE_INFINITY),
+  maxAttempts: is.within(1, Number.POSITIVE_INFINITY),
   backoff: {
     expected: 'a number of milliseconds or a function',
-    accepts: (value) => typeof value === 'function' || (Number.isFinite(value) && Number(value) >= 0),
+    accepts: (value) => typeof value === 'function' || DELAY_RULES.delayMs.accepts(value),
   },
-  ttlSec: is.number,
-  graceMs: is.number,
+  ttlSec: TTL_RULE,
+  graceMs: is.within(0, Number.POSITIVE_INFINITY),
   onError: is.function,
   signal: is.signal,
 };
-const Numbers = v.object({
-  concurrency: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1)), 1),
-  maxAttempts: v.optional(v.pipe(v.number(), v.minValue(1)), DEFAULT_RETRIES.maxAttempts),
-  ttlSec: v.optional(TtlSec, DEFAULT_TTL_SEC),
-  graceMs: v.optional(v.pipe(v.number(), v.minValue(0)), 0),
-});
-const DelayMs = v.pipe(v.number(), v.minValue(0), v.maxValue(MAX_DELAY_MS));
-const Delay = v.object({ delayMs: DelayMs });
-const Backoff = v.object({ backoff: DelayMs });
-
-export function checkDelay(delayMs: number | undefined): number | undefined {
-  return delayMs === undefined ? undefined : validate(Delay, { delayMs }).delayMs;
-}
 
 export function delayOf(options: DelayOptions): number | undefined {
-  return checkDelay(checkOptions(options, { delayMs: is.number }).delayMs);
+  return checkOptions(options, DELAY_RULES).delayMs;
 }
 
 export function settingsOf<Value>(options: ConsumeOptions<Value>): WorkerSettings<Value> {
-  const { onError, signal, backoff = DEFAULT_RETRIES.delayMsAfter } = checkOptions(options, RULES);
-  const delayMsAfter = (attempt: number, error: unknown): number =>
-    validate(Backoff, { backoff: typeof backoff === 'number' ? backoff : backoff(attempt, error) }).backoff;
-  return { ...validate(Numbers, options), onError, signal, delayMsAfter };
+  const {
+    onError,
+    signal,
+    concurrency = 1,
+    ttlSec = DEFAULT_TTL_SEC,
+    graceMs = 0,
+  } = checkOptions(options, RULES);
+  const { maxAttempts = DEFAULT_RETRIES.maxAttempts, backoff = DEFAULT_RETRIES.delayMsAfter } = options;
+  const delayMsAfter = (attempt: number, error: unknown): number => {
+    const delayMs = typeof backoff === 'number' ? backoff : backoff(attempt, error);
+    if (DELAY_RULES.delayMs.accepts(delayMs)) return delayMs;
+    throw localError('INVALID_ARGUMENT', `backoff must return ${DELAY_RULES.delayMs.expected}`);
+  };
+  return { concurrency, maxAttempts, ttlSec, graceMs, onError, signal, delayMsAfter };
 }

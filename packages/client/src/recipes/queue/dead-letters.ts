@@ -4,13 +4,13 @@
 
 import { isOwnId, POSITION, removeDeadLetter } from '@quorate/procedures';
 import * as v from 'valibot';
-import { checkOptions, is } from '../../base/check-options.ts';
+import { checkOptions, is, type Rule, type Rules } from '../../base/check-options.ts';
 import { localError } from '../../base/errors.ts';
 import { printable } from '../../base/printable.ts';
 import { between, prefix } from '../../base/range.ts';
 import { decodeJson } from '../../data/json.ts';
 import { untilWon } from '../../keyspace/contention.ts';
-import { asTransaction } from '../run-procedure.ts';
+import { commitDecision } from '../run-procedure.ts';
 import { validate } from '../validation.ts';
 import type { StepRunner } from './run-step.ts';
 
@@ -33,14 +33,11 @@ export interface DeadLetterOptions {
   readonly limit?: number | undefined;
 }
 
-const Id = v.pipe(
-  v.string(),
-  v.check((id) => POSITION.test(id) || isOwnId(id), 'expected the id of an item'),
-);
-const Page = v.object({
-  after: v.optional(Id),
-  limit: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(1_000)), 100),
-});
+const ID: Rule = {
+  expected: 'the id of an item',
+  accepts: (id) => typeof id === 'string' && (POSITION.test(id) || isOwnId(id)),
+};
+const RULES: Rules<DeadLetterOptions> = { after: ID, limit: is.wholeNumber(1, 1_000) };
 const Reason = v.object({
   attempts: v.number(),
   reason: v.string(),
@@ -52,7 +49,8 @@ const NO_REASON: v.InferOutput<typeof Reason> = { attempts: 0, reason: '', burie
 
 /** @throws ClientError INVALID_ARGUMENT unless it could be the id of an item */
 export function checkJobId(id: string): string {
-  return validate(Id, id);
+  if (ID.accepts(id)) return id;
+  throw localError('INVALID_ARGUMENT', `expected ${ID.expected}`);
 }
 
 /** Anybody with write access can store anything, so a reason that is not valid reads as none. */
@@ -76,7 +74,7 @@ export async function listDeadLetters(steps: StepRunner, options: DeadLetterOpti
     client: { kv },
     root,
   } = steps;
-  const { after, limit } = validate(Page, checkOptions(options, { after: is.string, limit: is.number }));
+  const { after, limit = 100 } = checkOptions(options, RULES);
   const last = after === undefined ? '' : await positionOf(steps, after);
   if (last === null) throw localError('INVALID_ARGUMENT', 'after: the queue knows no item with this id');
   const page = (folder: string) => between(`${root}${folder}${last}\0`, prefix(root + folder).end);
@@ -95,13 +93,7 @@ export function endDeadLetter(steps: StepRunner, id: string, fate: 'revive' | 'd
   return untilWon(steps.clock, undefined, async () => {
     const { found } = await steps.read(() => removeDeadLetter(checkJobId(id), fate));
     if (found.writes.length === 0) return false;
-    const { conditions, ops } = asTransaction(steps.root, found);
-    const { succeeded } = await steps.client.kv
-      .txn()
-      .if(...conditions)
-      .do(...ops)
-      .commit();
-    return succeeded || null;
+    return (await commitDecision(steps.client.kv, steps.root, found)) === null ? null : true;
   });
 }
 

@@ -3,11 +3,12 @@
  * claims that the worker does not know. So it is *retired*: it gets no more takes, its strays are given back,
  * and it is revoked once its jobs have ended.
  */
+
+import type { Timer } from '../../base/clock.ts';
 import { localError } from '../../base/errors.ts';
 import { prefix } from '../../base/range.ts';
 import { throughOutages } from '../../base/waiting.ts';
 import { discard } from '../client.ts';
-import { leaseForClaims, Renewal } from './claim-lease.ts';
 import { type JobRun, UNATTEMPTED } from './run-job.ts';
 import type { StepRunner } from './run-step.ts';
 
@@ -17,7 +18,8 @@ export interface Holding<Value> {
   lease: bigint;
   readonly askedMs: number;
   readonly runs: Set<JobRun<Value>>;
-  renewal: Renewal | null;
+  /** Null unless the lease is being renewed. */
+  renewal: Timer | null;
   /** Whether it may have claims that no handler has got. */
   mayHaveStrays: boolean;
 }
@@ -50,14 +52,15 @@ export class Holdings<Value> {
 
   async grant(): Promise<void> {
     const askedMs = this.#steps.clock.monotonicMs();
-    const lease = await leaseForClaims(this.#steps.client, this.#ttlSec);
+    const lease = await this.#steps.leaseForClaims(this.#ttlSec);
     this.current = { lease, askedMs, runs: new Set(), renewal: null, mayHaveStrays: false };
     if (lease !== 0n) this.keepAlive(this.current);
   }
 
   keepAlive(holding: Holding<Value>): void {
-    holding.renewal = new Renewal(this.#steps, holding.lease, this.#ttlSec, holding.askedMs, {
+    holding.renewal = this.#steps.client.lease.keepGranted(holding.lease, this.#ttlSec, holding.askedMs, {
       onLost: () => {
+        holding.renewal = null;
         const reason = localError(
           'DELIVERY_LOST',
           "the worker's lease has run out, so another may have the item",
@@ -83,7 +86,7 @@ export class Holdings<Value> {
     for (const holding of this.#retired) {
       if (holding.runs.size > 0) continue;
       this.#retired.delete(holding);
-      holding.renewal?.stop();
+      holding.renewal?.cancel();
       this.#addCleanUp(this.#returnStrays(holding).then(() => discard(this.#steps.client, holding.lease)));
     }
   }

@@ -20,18 +20,17 @@ import { type CollectionOptions, FORMAT_RULES, ValueFormat } from '../../data/va
 import type { Txn } from '../../kv/txn.ts';
 import { discard, type RecipeClient, renew, WAIT_RULES, type WaitOptions } from '../client.ts';
 import { report } from '../report.ts';
-import { TtlSec } from '../schemas.ts';
-import { validate } from '../validation.ts';
 import {
   type AckOptions,
   type ConsumeOptions,
-  checkDelay,
   DEFAULT_RETRIES,
   DEFAULT_TTL_SEC,
+  DELAY_RULES,
   type DelayOptions,
   delayOf,
   type Job,
   settingsOf,
+  TTL_RULE,
 } from './consume.ts';
 import { type QueueStats, readOldestAgeMs, readStats } from './counts.ts';
 import {
@@ -126,22 +125,15 @@ const GROUP: Rule = {
   accepts: (value) => typeof value === 'string' && isName(value),
 };
 const SHARED_RULES = {
-  delayMs: is.number,
+  ...DELAY_RULES,
   group: GROUP,
-  groupConcurrency: wholeNumber(1, MAX_GROUP_CONCURRENCY),
-  priority: wholeNumber(0, MAX_PRIORITY),
+  groupConcurrency: is.wholeNumber(1, MAX_GROUP_CONCURRENCY),
+  priority: is.wholeNumber(0, MAX_PRIORITY),
   ...TRANSACTION_RULES,
   ...CALL_RULES,
 };
 const PUSH_RULES = { id: is.string, ...SHARED_RULES };
 const PUSH_MANY_RULES = { ids: is.strings, ...SHARED_RULES };
-
-function wholeNumber(min: number, max: number): Rule {
-  return {
-    expected: `a whole number from ${min} to ${max}`,
-    accepts: (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
-  };
-}
 
 /**
  * A fair work queue that delivers each item at least once. Its values are bytes, unless it has a `schema` or
@@ -226,19 +218,14 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
     if (!(Number.isInteger(limit) && limit > 0))
       throw localError('INVALID_ARGUMENT', 'the limit must be a whole number above 0');
     const { ttlSec = DEFAULT_TTL_SEC, ...waiting } = checkOptions(options, {
-      ttlSec: is.number,
+      ttlSec: TTL_RULE,
       ...WAIT_RULES,
     });
     const { clock } = this.#steps;
     const deadlineMs = clock.monotonicMs() + (waiting.waitMs ?? Number.POSITIVE_INFINITY);
     for (;;) {
       const wait = { ...waiting, waitMs: deadlineMs - clock.monotonicMs() };
-      const jobs = await take(
-        this.#steps,
-        Math.min(limit, MAX_TAKEN_BY_HAND),
-        validate(TtlSec, ttlSec),
-        wait,
-      );
+      const jobs = await take(this.#steps, Math.min(limit, MAX_TAKEN_BY_HAND), ttlSec, wait);
       const deliveries = (await Promise.all(jobs.map((job) => this.#deliver(job, jobs.length)))).flat();
       if (deliveries.length > 0 || jobs.length === 0) return deliveries;
     }
@@ -320,7 +307,7 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
 
   /** One page of the groups that have items. */
   async groups(options: GroupsOptions = {}): Promise<GroupStatus[]> {
-    const { after, limit = 100 } = checkOptions(options, { after: GROUP, limit: wholeNumber(1, 1_000) });
+    const { after, limit = 100 } = checkOptions(options, { after: GROUP, limit: is.wholeNumber(1, 1_000) });
     return (await this.#steps.read(() => readGroups(after, limit))).found;
   }
 
@@ -365,7 +352,6 @@ export class Queue<Value = Uint8Array, Input = Uint8Array extends Value ? Bytes 
       );
     if (groupConcurrency !== undefined && group === undefined)
       throw localError('INVALID_ARGUMENT', 'the option "groupConcurrency" needs a "group"');
-    checkDelay(delayMs);
     return traced(
       steps.tracer,
       { kind: 'push', queue: this.name, count: values.length },

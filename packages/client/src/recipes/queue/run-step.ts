@@ -31,10 +31,10 @@ import type { Comparison, Op } from '../../kv/txn.ts';
 import { callRun } from '../../rpc/run-on-member.ts';
 import { clockOf, RECHECK_MS, type RecipeClient } from '../client.ts';
 import { isFull } from '../full-store.ts';
-import { asTransaction, checkRefusal, decideInClient } from '../run-procedure.ts';
+import { checkName } from '../names.ts';
+import { asTransaction, checkRefusal, commitDecision, decideInClient } from '../run-procedure.ts';
 import type { DelayOptions } from './consume.ts';
 import { MemoryLease } from './memory-lease.ts';
-import { rootOf } from './root.ts';
 
 /** A part of a step, with a delay in place of its time. */
 type Delayed<Part> = Omit<Init<Part>, 'dueMs'> & DelayOptions;
@@ -66,6 +66,10 @@ export interface OpenTransaction {
   append(op: Op): void;
 }
 
+/**
+ * Each queue has a folder of keys below this prefix. `queue/keys.ts` of `@quorate/procedures` describes them.
+ */
+export const QUEUES_PREFIX = '/quorate/queues/';
 /** The most settlements in one request. A request with a take has no more. */
 export const MAX_SETTLED = 160;
 /** The same for settlements with results, which must not make the request too large. */
@@ -93,7 +97,7 @@ export class StepRunner {
     this.client = client;
     this.clock = clockOf(client);
     this.tracer = client.rpc?.settings.tracer;
-    this.root = rootOf(name);
+    this.root = `${QUEUES_PREFIX}${checkName(name)}/`;
     this.name = name;
     this.#memory = new MemoryLease(client);
   }
@@ -180,6 +184,18 @@ export class StepRunner {
     );
   }
 
+  /**
+   * @returns 0 if the database is full. The take then gets a lease of its own, since it helps to make room.
+   */
+  async leaseForClaims(ttlSec: number): Promise<bigint> {
+    try {
+      return (await this.client.lease.grant(ttlSec)).id;
+    } catch (error) {
+      if (hasCode(error, 'NO_SPACE')) return 0n;
+      throw error;
+    }
+  }
+
   /** The time by which steps go: the cluster's, or this program's where the server has none. */
   async nowMs(): Promise<number> {
     return Math.floor((await this.client.now?.()) ?? this.clock.wallMs());
@@ -201,7 +217,7 @@ export class StepRunner {
     const response = await callRun(client.kv.rpc, procedure, options);
     if (response?.refusal === '') return { ...response.queue!, revision: Number(response.header?.revision) };
     // A cluster of level 2 refuses to touch tickets, which this client can do. Any other refusal comes again.
-    if (request.pushes) checkRefusal({ key: root }, response?.refusal);
+    if (request.pushes) checkRefusal(root, response?.refusal);
     // Only a member can grant a lease while the database is full.
     if (request.take?.lease === 0n)
       throw fromStatus(GrpcStatus.RESOURCE_EXHAUSTED, errorFacts.NO_SPACE.message);
@@ -225,7 +241,7 @@ export class StepRunner {
     const timeMs = clusterMs && Math.floor(clusterMs);
     const procedure = queueStep(step, { runner: 'client', level: 3, revision, timeMs });
     const decision = await decideInClient(client.kv, root, procedure, options);
-    checkRefusal({ key: root }, decision?.refusal);
+    checkRefusal(root, decision?.refusal);
     if (decision?.grantTtlSec === undefined) return decision;
     const granted = await this.#memory.leaseFor(decision.grantTtlSec, decision.writes.length);
     const writes = decision.writes.map((write) =>
@@ -237,14 +253,9 @@ export class StepRunner {
   /** @returns null if another caller was faster */
   async #commit(decision: StepDecision, options: CallOptions): Promise<Written | null> {
     if (decision.writes.length === 0) return { ...decision.result, revision: 0 };
-    const { conditions, ops } = asTransaction(this.root, decision);
     try {
-      const { succeeded, header } = await this.client.kv
-        .txn()
-        .if(...conditions)
-        .do(...ops)
-        .commit(options);
-      return succeeded ? { ...decision.result, revision: header.revision } : null;
+      const revision = await commitDecision(this.client.kv, this.root, decision, options);
+      return revision === null ? null : { ...decision.result, revision };
     } catch (error) {
       if (decision.grantTtlSec === undefined || !hasCode(error, 'LEASE_NOT_FOUND')) throw error;
       this.#memory.drop();

@@ -1,7 +1,6 @@
 /** One call of `Queue.takeMany`: it waits for items, and claims them under a lease of their own. */
 import { hasCode, throwIfAborted } from '../../base/waiting.ts';
 import { discard, type WaitOptions } from '../client.ts';
-import { leaseForClaims } from './claim-lease.ts';
 import type { Claimed, StepRunner } from './run-step.ts';
 import { Waiter } from './waiter.ts';
 
@@ -15,7 +14,7 @@ export async function take(
   let jobs: readonly Claimed[] = [];
 
   async function claim(): Promise<void> {
-    const lease = await leaseForClaims(steps.client, ttlSec);
+    const lease = await steps.leaseForClaims(ttlSec);
     try {
       // Nobody would get the receipts, and the items would stay hidden for their TTL.
       throwIfAborted(options.signal);

@@ -212,7 +212,7 @@ export class Worker<Value> {
   #keepsSettling(ended: readonly Ended<Value>[]): boolean {
     const { name } = this.#state;
     if (name !== 'draining') return name !== 'stopped';
-    return ended.some(({ holding }) => holding.renewal?.isStopped === false);
+    return ended.some(({ holding }) => holding.renewal !== null);
   }
 
   #warn(error: unknown): void {

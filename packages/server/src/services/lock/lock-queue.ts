@@ -25,7 +25,6 @@ import type { ServedMember } from '../../member/views.ts';
 import type { Caller } from '../../operation/access.ts';
 import { ownerOf } from '../auth/authorized-call.ts';
 import { rangeOfKey } from '../kv/requests.ts';
-import { DeletionWatcher } from './deletion-watcher.ts';
 import { createdAt, deleteStep, isInQueue, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
 import { type QueueIndex, QueueIndexes } from './queue-index.ts';
 import { RetryGate } from './retry-gate.ts';
@@ -88,7 +87,6 @@ type Done = (error: Error | null, head: Acquired | null) => void;
 
 export class LockQueue {
   readonly member: ServedMember;
-  readonly deletions: DeletionWatcher;
   readonly indexes: QueueIndexes;
   readonly retries: RetryGate;
   readonly keys = new SharedKeys();
@@ -99,7 +97,6 @@ export class LockQueue {
 
   constructor(member: ServedMember) {
     this.member = member;
-    this.deletions = new DeletionWatcher(member);
     this.indexes = new QueueIndexes(member);
     this.retries = new RetryGate(member.env);
   }
@@ -155,7 +152,6 @@ export class LockQueue {
         endAll();
       });
     }
-    this.deletions.close();
   }
 }
 
@@ -295,39 +291,20 @@ class Waiter implements Cancellable {
       }
       const { key, createRevision } = this.#queueKey!;
       const ahead = this.#index.ahead(key, createRevision);
-      if (ahead !== null) this.#waitFor(ahead);
+      if (ahead !== null) this.#waitFor(ahead.key);
       else if (sameTurn) this.#answer();
       else this.#confirm();
     });
     sameTurn = false;
   }
 
-  /** Waits for the predecessor to be deleted; fails if our own key is deleted first. */
-  #waitFor({ key, createRevision }: Pick<QueueKey, 'key' | 'createRevision'>): void {
+  /** Looks again once the predecessor's key or its own has been deleted. */
+  #waitFor(predecessor: Uint8Array): void {
     this.#mayBeHeld = false;
-    const { deletions, member } = this.#queue;
-    const own = this.#queueKey!;
-    const lost = (): void => this.end(new DomainError(this.#request.lostCode));
-    const stopOwn = deletions.wait(own.key, own.createRevision, lost);
-    if (stopOwn === null) {
-      lost();
-      return;
-    }
-    // Deferred, because the same batch may delete further predecessors.
-    const moveUp = (): void => {
-      stopOwn();
-      this.#stopWaiting = null;
-      member.env.afterPoll(() => this.#advance(false));
-    };
-    const stopAhead = deletions.wait(key, createRevision, moveUp);
-    if (stopAhead === null) {
-      moveUp();
-      return;
-    }
-    this.#stopWaiting = () => {
-      stopOwn();
-      stopAhead();
-    };
+    this.#stopWaiting = this.#index.onDeletion([predecessor, this.#key], () => {
+      // Deferred, because the same batch may delete further predecessors.
+      this.#queue.member.env.afterPoll(() => this.#advance(false));
+    });
   }
 
   #confirm(): void {

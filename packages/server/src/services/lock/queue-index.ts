@@ -55,6 +55,8 @@ export class QueueIndex implements Cancellable {
   readonly #links = new KeyMap<Link>();
   #bytes = 0;
   readonly #observers = new Set<Observer>();
+  /** Who waits for the deletion of each key. */
+  readonly #sleepers = new KeyMap<Set<() => void>>();
   #oldest: Link | null = null;
   #newest: Link | null = null;
   #state: 'unread' | 'reading' | 'ready' = 'unread';
@@ -112,6 +114,23 @@ export class QueueIndex implements Cancellable {
     return () => this.#observers.delete(changed);
   }
 
+  /** Calls `wake` once, when one of the keys may have been deleted. Returns a function that unsubscribes. */
+  onDeletion(keys: readonly Uint8Array[], wake: () => void): () => void {
+    const names = keys.map((key) => keyText(key));
+    const stop = (): void => {
+      for (const name of names) {
+        const sleepers = this.#sleepers.get(name);
+        if (sleepers?.delete(once) && sleepers.size === 0) this.#sleepers.delete(name);
+      }
+    };
+    const once = (): void => {
+      stop();
+      wake();
+    };
+    for (const name of names) this.#sleepers.set(name, (this.#sleepers.get(name) ?? new Set()).add(once));
+    return stop;
+  }
+
   notifyObservers(): void {
     if (this.#observers.size === 0) return;
     const record = this.#state === 'ready' ? this.head() : null;
@@ -121,6 +140,7 @@ export class QueueIndex implements Cancellable {
 
   /** Records a change under the prefix and returns whether it affects the head. */
   onChange(record: KeyRecord, revision: number): boolean {
+    if (record.tombstone) for (const wake of this.#sleepers.get(keyText(record.key)) ?? []) wake();
     if (this.#state === 'reading') this.#missed.push([revision, record]);
     if (this.#state !== 'ready') return false;
     const affectsHead = this.#applyChange(record);
@@ -143,6 +163,7 @@ export class QueueIndex implements Cancellable {
   /** Discards the index after a snapshot install, which skips events. */
   invalidate(): void {
     this.#epoch += 1;
+    for (const sleepers of [...this.#sleepers.values()]) for (const wake of sleepers) wake();
     this.clear();
     this.#missed = [];
     // A read in progress restarts by itself, and observers are already waiting for it.

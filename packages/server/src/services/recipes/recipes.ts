@@ -13,6 +13,10 @@ import { fail, proposeFor, type Route, refuse, unaryMethod } from '../unary.ts';
 export function recipeHandlers(member: ServedMember, header: ResponseHeader): Route[] {
   function run(request: RunRequest, call: UnaryCall, encodedBytes: number): void {
     if (request.key.length === 0) refuse(call, 'EMPTY_KEY');
+    else if (request.claim ?? request.ack)
+      call.reply(
+        RunResponse.encode({ header: header.encode(member.store.revision), refusal: 'needs a newer client' }),
+      );
     else if (refusalOf(request) === null) propose(request, call, encodedBytes);
     else refuseRate(request, call, encodedBytes);
   }
