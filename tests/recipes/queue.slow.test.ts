@@ -506,7 +506,7 @@ test('of the pushes that share a write, a quota refuses only those that do not f
   expect(pushes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
 });
 
-test('a waiter renews its place after a third of its TTL, and no longer once it has left', async () => {
+test('a waiter has its place renewed until it has left', async () => {
   const keys = client.namespace('waiter/');
   using opened = vi.spyOn(keys.lease, 'keepAlive');
   const queue = new Queue(keys, 'q');
@@ -516,8 +516,15 @@ test('a waiter renews its place after a third of its TTL, and no longer once it 
     opened.mock.results[0]!.value,
   ]);
   expect(options!.beginsInMs).toBeLessThanOrEqual(10_000 / 3);
-  expect((await keepAlive[Symbol.asyncIterator]().next()).value).toMatchObject({ ttlSec: 10 });
   await queue.push('item');
   await taken;
   expect(keepAlive.ended).toBe(true);
+});
+
+test('a granted lease is first renewed when a third of its TTL has passed', async () => {
+  const { id } = await client.lease.grant(600);
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const askedMs = client.clock.monotonicMs() - 199_900;
+  const renewal = client.lease.keepGranted(id, 600, askedMs, { onRenewed: resolve, onLost: reject });
+  await expect(promise.finally(() => renewal.cancel())).resolves.toBeUndefined();
 });
