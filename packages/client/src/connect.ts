@@ -10,9 +10,9 @@ import { followMembers } from './admin/member-follower.ts';
 import { Settings } from './admin/settings.ts';
 import { checkOptions } from './base/check-options.ts';
 import { setRecheck } from './base/clock.ts';
-import { WatchCanceledError } from './base/errors.ts';
 import { type CallOptions, type ConnectOptions, callOptions, resolveOptions } from './base/options.ts';
 import type { KeySelector } from './base/range.ts';
+import { isHistoryLost } from './base/waiting.ts';
 import { Inspect } from './inspect/inspect.ts';
 import { Kv } from './kv/kv.ts';
 import { Leases } from './lease/lease.ts';
@@ -80,11 +80,10 @@ export class Client extends Namespace implements AsyncDisposable {
   watch(selector: KeySelector, options: WatchOptions = {}): Watch {
     checkOptions(options, WATCH_RULES);
     const requireLeader = options.requireLeader ?? this.rpc.settings.requireLeader;
-    let hub = this.#hubs.get(requireLeader);
-    if (!hub) {
-      hub = new WatchHub(this.rpc, requireLeader, this.#busyHubs);
-      this.#hubs.set(requireLeader, hub);
-    }
+    const hub = this.#hubs.getOrInsertComputed(
+      requireLeader,
+      () => new WatchHub(this.rpc, requireLeader, this.#busyHubs),
+    );
     return hub.watch(selector, options);
   }
 
@@ -111,8 +110,7 @@ export class Client extends Namespace implements AsyncDisposable {
     try {
       for await (const batch of watch) if (batch.events.length > 0) return;
     } catch (error) {
-      if (!(error instanceof WatchCanceledError)) throw error;
-      if (error.code !== 'COMPACTED' && error.code !== 'REVISION_WENT_BACKWARDS') throw error;
+      if (!isHistoryLost(error)) throw error;
     } finally {
       timer.cancel();
       watch.cancel();

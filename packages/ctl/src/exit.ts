@@ -35,6 +35,15 @@ export function badArgs(message: string): CommandError {
   return new CommandError(ExitCode.BAD_ARGS, message);
 }
 
+/** @param what names an id that does not parse, as etcdctl does */
+export function parseId(what: string, parse: () => bigint): bigint {
+  try {
+    return parse();
+  } catch (error) {
+    throw badArgs(`bad ${what} (${(error as Error).message}), expecting ID in Hex`);
+  }
+}
+
 /**
  * Formats a system error as Go does: `open FILE: no such file or directory`.
  * @returns null for other errors

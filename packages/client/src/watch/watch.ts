@@ -12,7 +12,11 @@
  */
 
 import type * as wire from '@quorate/proto';
-import { WatchCreateRequest_FilterType as Filter, Event_EventType as Type } from '@quorate/proto';
+import {
+  WatchCreateRequest_FilterType as Filter,
+  Event_EventType as Type,
+  KeyValue as WireKeyValue,
+} from '@quorate/proto';
 import { checkInt64 } from '../base/bytes.ts';
 import { is, type Rules } from '../base/check-options.ts';
 import type { Clock, Timer } from '../base/clock.ts';
@@ -110,7 +114,7 @@ export class WatchState implements Watch {
     reject: (error: Error) => void;
   } | null = null;
   #end: { error: ClientError | null } | null = null;
-  readonly #settleCreated: { resolve: (header: Header) => void; reject: (error: Error) => void };
+  readonly #creation = Promise.withResolvers<Header>();
   #established = false;
   #establishTimer: Timer | undefined;
 
@@ -125,9 +129,7 @@ export class WatchState implements Watch {
     this.#options = options;
     this.owner = owner;
     this.next = BigInt(checkInt64(options.startRevision ?? 0));
-    const { promise, resolve, reject } = Promise.withResolvers<Header>();
-    this.created = promise.catch(rethrow);
-    this.#settleCreated = { resolve, reject };
+    this.created = this.#creation.promise.catch(rethrow);
     // Awaiting `created` is optional, because the iterator reports the same failure.
     this.created.catch(() => {});
     if (Number.isFinite(establishTimeoutMs))
@@ -165,7 +167,7 @@ export class WatchState implements Watch {
     if (this.next === 0n) this.next = (header?.revision ?? 0n) + 1n;
     if (this.#established) return;
     this.#established = true;
-    this.#settleCreated.resolve(toHeader(header));
+    this.#creation.resolve(toHeader(header));
   }
 
   /** Whether events up to `revision` may still be due. */
@@ -202,7 +204,7 @@ export class WatchState implements Watch {
     this.#end = { error };
     this.#establishTimer?.cancel();
     this.#options.signal?.removeEventListener('abort', this.#onAbort);
-    this.#settleCreated.reject(error ?? localError('CANCELLED', 'the watch was cancelled'));
+    this.#creation.reject(error ?? localError('CANCELLED', 'the watch was cancelled'));
     this.owner.remove(this);
     const waiting = this.#waiting;
     this.#waiting = null;
@@ -290,16 +292,7 @@ function rethrow(error: unknown): never {
 function toEvent(event: wire.Event): WatchEvent {
   return {
     type: event.type === Type.DELETE ? 'delete' : 'put',
-    kv: new KeyValue(event.kv ?? EMPTY_KV),
+    kv: new KeyValue(event.kv ?? WireKeyValue.empty()),
     previous: toKeyValue(event.prevKv),
   };
 }
-
-const EMPTY_KV: wire.KeyValue = {
-  key: new Uint8Array(0),
-  value: new Uint8Array(0),
-  createRevision: 0n,
-  modRevision: 0n,
-  version: 0n,
-  lease: 0n,
-};

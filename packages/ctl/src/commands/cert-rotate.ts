@@ -5,8 +5,9 @@ import type { Run } from '../command.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import type { Io } from '../io/io.ts';
 import { isConfirmed } from '../io/stdin.ts';
+import { displayName } from '../output/display.ts';
 import { onQuorate } from './bounds.ts';
-import { MISSING, nameOf, nextStepOf } from './cert.ts';
+import { MISSING, nextStepOf } from './cert.ts';
 
 const POLL_MS = 200;
 
@@ -28,7 +29,7 @@ export const rotate: Run = async (context, { args, flags }) => {
       const late = (await cluster.memberList()).members.filter((member) =>
         waitingMembers.includes(member.id),
       );
-      const names = late.map((member) => nameOf(member.name) || member.id.toString(16)).join(', ');
+      const names = late.map((member) => displayName(member.name) || member.id.toString(16)).join(', ');
       throw new CommandError(
         ExitCode.ERROR,
         `these members have not taken the step yet, and will once they have caught up: ${names}. \`quoratectl doctor\` shows whether one is down or has a full disk. Mend or remove them, and run this again`,
@@ -43,7 +44,7 @@ async function finish(io: Io, certificates: Client['certificates'], force: boole
     await certificates.finishRotation({ force });
   } catch (error) {
     if (!(error instanceof ClientError && error.code === 'STATUS' && error.status === 'ABORTED')) throw error;
-    const refusal = `${nameOf(error.message)}.\n`;
+    const refusal = `${displayName(error.message)}.\n`;
     if (!io.terminal?.stderr)
       throw new CommandError(ExitCode.ERROR, `${refusal}Restart them with new certificates, or add --yes`);
     if (!(await isConfirmed(io, `Warning: ${refusal}Finish all the same?`)))

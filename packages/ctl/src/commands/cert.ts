@@ -8,10 +8,9 @@ import type { UserCertificate } from '@quorate/offline';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
-import { displayLine } from '../output/display.ts';
+import { displayName } from '../output/display.ts';
 import type { Table } from '../output/table.ts';
 import { setupDirectoryOf } from '../program/setup-directory.ts';
-import { encodeRaw } from '../text/raw-text.ts';
 import { onQuorate, printTable } from './bounds.ts';
 import { offline } from './offline.ts';
 
@@ -20,8 +19,6 @@ const FILES = { key: 'client.key', cert: 'client.crt', ca: 'ca.crt' } as const;
 
 /** For so long, a repeated `cert issue` finds its own files. */
 const REPEAT_MS = 60 * 60_000;
-
-export const nameOf = (user: string): string => displayLine(encodeRaw(user));
 
 export const issue: Run = async (context, { args, flags }) => {
   const [user = ''] = args;
@@ -104,7 +101,7 @@ export const list: Run = async (context, { args }) => {
 /** What is left to do while two authorities overlap. */
 export function nextStepOf({ waitingUsers }: CertificateAuthority): string {
   const issue =
-    waitingUsers.length === 0 ? '' : `Issue new ones for: ${waitingUsers.map(nameOf).join(', ')}\n`;
+    waitingUsers.length === 0 ? '' : `Issue new ones for: ${waitingUsers.map(displayName).join(', ')}\n`;
   return `Certificates of the former authority still work.\n${issue}Once all programs use their new certificates, run \`quoratectl cert rotate-ca --finish\`.`;
 }
 
@@ -120,7 +117,7 @@ export const revoke: Run = async (context, { args, flags }) => {
   const revoked = await onQuorate(context, MISSING, ({ certificates }) => certificates.revoke(target));
   print(context, revoked, null);
   if ('user' in target)
-    context.io.stderr(`No certificate that ${nameOf(target.user)} has had so far works any longer.\n`);
+    context.io.stderr(`No certificate that ${displayName(target.user)} has had so far works any longer.\n`);
 };
 
 /** The file may hold the private key too, which must not leave the machine. */
@@ -158,7 +155,7 @@ function print(
     header: ['id', 'user', 'state', 'expires', 'held by member', 'issued', 'issued by'],
     textColumns: 7,
     rows: rows.map((row) =>
-      Object.values({ ...row, user: nameOf(row.user), issuedBy: nameOf(row.issuedBy) }),
+      Object.values({ ...row, user: displayName(row.user), issuedBy: displayName(row.issuedBy) }),
     ),
   };
   const waitingMembers = authority?.waitingMembers.map((id) => id.toString(16)) ?? [];

@@ -11,7 +11,7 @@ import {
   RangeRequest_SortTarget as Target,
 } from '@quorate/proto';
 import type { FlagValues } from '../args/flags.ts';
-import { badArgs, CommandError, ExitCode } from '../exit.ts';
+import { badArgs, CommandError, ExitCode, parseId } from '../exit.ts';
 import { parseInt64, quote } from '../text/go-values.ts';
 import { encodeRaw } from '../text/raw-text.ts';
 
@@ -93,7 +93,7 @@ export async function putRequest(
   return {
     key: encodeRaw(key),
     value,
-    lease: leaseOption(flags.string('lease')),
+    lease: parseId('lease ID', () => parseInt64(flags.string('lease'), 16)),
     prevKv: flags.bool('prev-kv'),
     ignoreValue,
     ignoreLease: flags.bool('ignore-lease'),
@@ -148,14 +148,6 @@ export function keyRange(
   if ((prefix || fromKey) && key.length === 0) return { key: ALL_FROM, rangeEnd: ALL_FROM };
   if (prefix) return { key, rangeEnd: prefixEnd(key) };
   return { key, rangeEnd: fromKey ? ALL_FROM : EMPTY_BYTES };
-}
-
-function leaseOption(text: string): bigint {
-  try {
-    return parseInt64(text, 16);
-  } catch (error) {
-    throw badArgs(`bad lease ID (${(error as Error).message}), expecting ID in Hex`);
-  }
 }
 
 function oneOf(flags: FlagValues, a: string, b: string): void {

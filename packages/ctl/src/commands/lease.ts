@@ -4,7 +4,7 @@ import * as wire from '@quorate/proto';
 import { type LeaseKeepAliveResponse, services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import { connectionProblem } from '../connection/reasons.ts';
-import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
+import { badArgs, CommandError, callErrorText, ExitCode, parseId } from '../exit.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
 import { wireHeader } from '../output/kv.ts';
@@ -154,11 +154,7 @@ function headerJson(response: { header: wire.ResponseHeader | undefined }): { [n
 }
 
 function leaseId(word: string | undefined): bigint {
-  try {
-    return parseInt64(word ?? '', 16);
-  } catch (error) {
-    throw badArgs(`bad lease ID arg (${(error as Error).message}), expecting ID in Hex`);
-  }
+  return parseId('lease ID arg', () => parseInt64(word ?? '', 16));
 }
 
 function fail(exitCode: number, message: string, cause: unknown): never {

@@ -3,9 +3,8 @@ import type { UserLimit } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
-import { displayLine } from '../output/display.ts';
+import { displayName } from '../output/display.ts';
 import type { Table } from '../output/table.ts';
-import { encodeRaw } from '../text/raw-text.ts';
 import { countFlag, onQuorate, printTable, sizeFlag, sizeText } from './bounds.ts';
 
 const MISSING = 'limits for users';
@@ -44,15 +43,11 @@ export const remove: Run = async (context, { args }) => {
   const user = args[0]!;
   await onQuorate(context, MISSING, ({ limits }) => limits.delete(user));
   context.print({
-    simple: () => [`Limits of ${nameOf(user)} deleted\n`],
+    simple: () => [`Limits of ${displayName(user)} deleted\n`],
     json: () => ({ deleted: user }),
-    table: () => ({ header: ['deleted'], rows: [[nameOf(user)]] }),
+    table: () => ({ header: ['deleted'], rows: [[displayName(user)]] }),
   });
 };
-
-function nameOf(user: string): string {
-  return displayLine(encodeRaw(user));
-}
 
 function print(context: Context, found: readonly (UserLimit | null)[]): void {
   const limits = found.filter((limit) => limit !== null);
@@ -61,7 +56,7 @@ function print(context: Context, found: readonly (UserLimit | null)[]): void {
     header: ['user', 'calls a second', 'bytes a second', 'watches', 'leases'],
     textColumns: 1,
     rows: limits.map(({ user, callsPerSec, bytesPerSec, maxWatches, maxLeases, leases }) => [
-      nameOf(user),
+      displayName(user),
       bound(callsPerSec),
       bound(bytesPerSec, sizeText(bytesPerSec)),
       bound(maxWatches),

@@ -4,8 +4,7 @@ import * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
-import { badArgs } from '../exit.ts';
-import type { Report } from '../output/report.ts';
+import { badArgs, parseId } from '../exit.ts';
 import { hex, parseUint64, quote } from '../text/go-values.ts';
 import { membersJson } from './member.ts';
 
@@ -70,12 +69,11 @@ function print<T extends Changed>(
   codec: wire.Codec<T>,
   response: T,
 ): void {
-  const report: Report = {
+  context.print({
     simple: () => [`Member ${padded(id)} ${what} cluster ${clusterOf(response)}\n`],
     json: (format) => membersJson(codec.typeName, response, format),
     protobuf: () => codec.encode(response as never),
-  };
-  context.print(report);
+  });
 }
 
 function clusterOf({ header }: Pick<Changed, 'header'>): string {
@@ -90,11 +88,7 @@ export function padded(id: bigint): string {
 function memberId(args: readonly string[]): bigint {
   const [word] = args;
   if (word === undefined || args.length !== 1) throw badArgs('member ID is not provided');
-  try {
-    return parseUint64(word);
-  } catch (error) {
-    throw badArgs(`bad member ID arg (${(error as Error).message}), expecting ID in Hex`);
-  }
+  return parseId('member ID arg', () => parseUint64(word));
 }
 
 export function peerUrls(text: string): string[] {

@@ -79,10 +79,3 @@ export function clusterPlan(api: OfflineApi, { flags }: CommandLine): ClusterPla
     peerUrls: flags.list('initial-advertise-peer-urls'),
   };
 }
-
-/** Reads a flag that must not be negative. */
-export function unsigned(line: CommandLine, name: string): number {
-  const value = line.flags.int(name);
-  if (value < 0n || value > BigInt(Number.MAX_SAFE_INTEGER)) throw badArgs(`--${name} is out of range`);
-  return Number(value);
-}

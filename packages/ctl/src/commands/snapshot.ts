@@ -14,7 +14,8 @@ import * as fields from '../output/fields.ts';
 import { checkFormat } from '../output/report.ts';
 import { Progress } from '../output/terminal.ts';
 import { formatBytes } from '../text/go-values.ts';
-import { clusterPlan, filling, offline, unsigned } from './offline.ts';
+import { countFlag } from './bounds.ts';
+import { clusterPlan, filling, offline } from './offline.ts';
 
 const PART_SUFFIX = /\.[0-9a-f]{8}\.part$/;
 /** A temporary file that was not written to for this long is taken to be a killed run's. */
@@ -167,7 +168,7 @@ export const restore: Run = async (context, line) => {
 };
 
 export function bumpOf(line: CommandLine): { bumpRevision: number | undefined; markCompacted: boolean } {
-  const bumpRevision = line.flags.has('bump-revision') ? unsigned(line, 'bump-revision') : undefined;
+  const bumpRevision = line.flags.has('bump-revision') ? countFlag(line.flags, 'bump-revision') : undefined;
   const markCompacted = line.flags.bool('mark-compacted');
   if ((bumpRevision ?? 0) > 0 !== markCompacted)
     throw badArgs('--mark-compacted required if --revision-bump > 0');

@@ -1,7 +1,7 @@
 /** Shows keys and values to people. Nothing in them can reach a terminal as a control sequence. */
 import { changedLines } from '@quorate/client/tools';
 import { quote } from '../text/go-values.ts';
-import { decodeRaw } from '../text/raw-text.ts';
+import { decodeRaw, encodeRaw } from '../text/raw-text.ts';
 import type { Paint } from './terminal.ts';
 
 /** A leading quotation mark counts too, so that plain text cannot pose as quoted text. */
@@ -46,4 +46,9 @@ export function countOf(count: number, noun: string): string {
 /** `1,200`. */
 export function grouped(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ',');
+}
+
+/** A name that may hold any bytes, such as a user's. */
+export function displayName(name: string): string {
+  return displayLine(encodeRaw(name));
 }
