@@ -8,6 +8,7 @@ import { localError } from '../base/errors.ts';
 import { CALL_RULES, type CallOptions, callOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { type Header, toHeader } from '../base/response.ts';
+import type { KeyPrefix } from '../kv/key-prefix.ts';
 import { wireTtl } from '../kv/request.ts';
 import type { RpcClient } from '../rpc/rpc-client.ts';
 import {
@@ -130,7 +131,11 @@ export class Leases {
     return keepAlive;
   }
 
-  /** @internal See `RecipeClient`. */
+  /**
+   * @internal Renews a recipe's lease after each third of its TTL, until it is lost or the timer is
+   *   cancelled.
+   * @param askedMs when the lease was asked for, which is no later than its time began
+   */
   keepGranted(id: bigint, ttlSec: number, askedMs: number, listener?: RenewalListener): Timer {
     const beginsInMs = askedMs + (1000 * ttlSec) / 3 - this.#rpc.clock.monotonicMs();
     const keepAlive = this.keepAlive(id, { lastsUntilMs: askedMs + 1000 * ttlSec, beginsInMs });

@@ -20,11 +20,7 @@ export interface RecipeClient {
     grant(ttlSec: number): Promise<{ readonly id: bigint; readonly ttlSec: number }>;
     revoke(id: bigint): Promise<unknown>;
     keepAliveOnce(id: bigint): Promise<{ readonly ttlSec: number }>;
-    /**
-     * @internal Renews a lease after each third of its TTL, until it is lost or the timer is cancelled.
-     * @param askedMs when the lease was asked for, which is no later than its time began
-     * @param listener for a queue's worker, which a member's own client never runs
-     */
+    /** @internal See `Leases.keepGranted`. A member's own client runs no worker, and tells no listener. */
     keepGranted(id: bigint, ttlSec: number, askedMs: number, listener?: RenewalListener): Timer;
   };
   /** Where its time comes from. Default: the system's clock. */

@@ -66,9 +66,7 @@ export interface OpenTransaction {
   append(op: Op): void;
 }
 
-/**
- * Each queue has a folder of keys below this prefix. `queue/keys.ts` of `@quorate/procedures` describes them.
- */
+/** Each queue has a folder of keys below this prefix. */
 export const QUEUES_PREFIX = '/quorate/queues/';
 /** The most settlements in one request. A request with a take has no more. */
 export const MAX_SETTLED = 160;
