@@ -15,7 +15,6 @@ import { UnaryCallImpl } from './grpc/unary-call.ts';
 import { Status } from './handler.ts';
 import { encodeLiteral } from './hpack/encoder.ts';
 import { Http2Exchange } from './http/http2-exchange.ts';
-import { ChunkPool } from './http2/chunk-pool.ts';
 import { Connection, type ConnectionHost } from './http2/connection.ts';
 import { TokenBucket } from './http2/flood-guard.ts';
 import { ProbePacer } from './http2/probe-pacer.ts';
@@ -70,7 +69,6 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly counters: Counters = newCounters();
   readonly resets: TokenBucket;
   readonly recurringFields = recurringFields;
-  readonly chunks = new ChunkPool();
   readonly probes: ProbePacer;
   readonly deadlines: DeadlineWheel;
   readonly reassemblyPool: ReassemblyPool;

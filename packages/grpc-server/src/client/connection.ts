@@ -9,7 +9,6 @@
 import type { Socket } from 'node:net';
 import { encodeLiteral } from '../hpack/encoder.ts';
 import { HpackError } from '../hpack/header-field.ts';
-import { ChunkPool } from '../http2/chunk-pool.ts';
 import { ConnectionError } from '../http2/errors.ts';
 import { DEFAULT_WINDOW_BYTES, SendWindow } from '../http2/flow-control.ts';
 import { CLIENT_PREFACE, DEFAULT_MAX_FRAME_BYTES, ErrorCode } from '../http2/frame.ts';
@@ -38,11 +37,9 @@ const MAX_STREAM_ID = 2 ** 31 - 1;
  */
 const NO_TABLE = Buffer.from([0x20]);
 
-const chunks = new ChunkPool();
-
 export class ClientConnection implements ClientCallHost, ClientReceiverHost {
   readonly options: ClientOptions;
-  readonly writer = new FrameWriter(chunks);
+  readonly writer = new FrameWriter();
   /** The connection's send window. */
   readonly window = new SendWindow(DEFAULT_WINDOW_BYTES);
   /** The server's settings. */

@@ -20,7 +20,6 @@ import type { PeerInfo } from '../peer.ts';
 import type { Counters } from '../stats.ts';
 import { capacityRefusal } from './admission.ts';
 import { CallLane } from './call-lane.ts';
-import type { ChunkPool } from './chunk-pool.ts';
 import { ConnectionError, type StreamError } from './errors.ts';
 import { FloodGuard, type TokenBucket } from './flood-guard.ts';
 import { DEFAULT_WINDOW_BYTES } from './flow-control.ts';
@@ -51,7 +50,6 @@ export interface ConnectionHost {
   readonly resets: TokenBucket;
   /** The blocks that a numeric `FieldBlock` refers to. */
   readonly recurringFields: readonly (readonly FieldPair[])[];
-  readonly chunks: ChunkPool;
   readonly probes: ProbePacer;
   monotonicMs(): number;
   /** Calls `connection.flush` at the end of this turn. */
@@ -133,7 +131,7 @@ export class Connection implements ReceiverHost, StreamHost {
   /** @param ageFactor jitter in [0.9, 1.1), so that connections opened together do not expire together */
   constructor(host: ConnectionHost, wire: Wire, peer: PeerInfo, ageFactor: number) {
     this.host = host;
-    this.#writer = new FrameWriter(host.chunks);
+    this.#writer = new FrameWriter();
     this.peer = peer;
     this.limits = host.limits;
     this.lane = new CallLane(host, host.limits.connectionQueueBytes);

@@ -4,10 +4,11 @@
  * The first chunk is sized by recent turns, and later ones grow to 64 KiB. Only DATA payloads span
  * chunks. No memory is held after `flushTo`, so an idle connection costs nothing.
  */
-import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
 import { DEFAULT_MAX_FRAME_BYTES, Flag, FRAME_HEADER_BYTES, FrameType } from './frame.ts';
 import type { Wire } from './wire.ts';
 
+const MIN_CHUNK_BYTES = 512;
+const MAX_CHUNK_BYTES = 64 * 1024;
 /** From this size on, a separate buffer in the write is cheaper than a copy. */
 const LARGE_PAYLOAD_BYTES = 4 * 1024;
 /** Up to this size, a loop copies faster than a native call. For a part, that call needs a view too. */
@@ -18,9 +19,6 @@ export const MESSAGE_PREFIX_BYTES = 5;
 const none = Buffer.alloc(0);
 
 export class FrameWriter {
-  readonly #pool: ChunkPool;
-  /** Pool chunks that hold the pending output. The last one is `#chunk`. */
-  #chunks: Buffer[] = [];
   #full: Uint8Array[] = [];
   #fullBytes = 0;
   #onWritten: (() => void)[] | null = null;
@@ -37,10 +35,6 @@ export class FrameWriter {
   /** Limit of the peer, SETTINGS_MAX_FRAME_SIZE. */
   maxFrameBytes = DEFAULT_MAX_FRAME_BYTES;
 
-  constructor(pool: ChunkPool) {
-    this.#pool = pool;
-  }
-
   /** Bytes appended since the last `flushTo`. */
   get length(): number {
     return this.#fullBytes + this.#used - this.#start;
@@ -51,15 +45,12 @@ export class FrameWriter {
     this.#recentTurnBytes = Math.max(this.length - this.#largeBytes, (this.#recentTurnBytes * 7) >>> 3);
     this.#closePiece();
     const pieces = this.#full;
-    const chunks = this.#chunks;
     const onWritten = this.#onWritten;
     this.#onWritten = null;
     this.#full = [];
-    this.#chunks = [];
     this.#chunk = none;
     this.#fullBytes = this.#largeBytes = this.#start = this.#used = 0;
     return wire.write(pieces, () => {
-      for (const chunk of chunks) this.#pool.release(chunk);
       if (onWritten !== null) for (const callback of onWritten) callback();
     });
   }
@@ -182,10 +173,10 @@ export class FrameWriter {
     this.#closePiece();
     const copiedBytes = this.#fullBytes - this.#largeBytes;
     const expected = copiedBytes === 0 ? this.#recentTurnBytes : copiedBytes;
-    this.#chunk = this.#pool.take(
-      Math.max(atLeastBytes > MAX_CHUNK_BYTES ? 0 : atLeastBytes, Math.min(expected, MAX_CHUNK_BYTES)),
+    // A slab of Node's would stay alive for as long as the peer does not read this chunk.
+    this.#chunk = Buffer.allocUnsafeSlow(
+      Math.min(Math.max(MIN_CHUNK_BYTES, atLeastBytes, expected), MAX_CHUNK_BYTES),
     );
-    this.#chunks.push(this.#chunk);
     this.#start = 0;
     this.#used = 0;
   }

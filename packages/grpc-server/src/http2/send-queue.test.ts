@@ -1,13 +1,12 @@
 import { describe, expect, test, vi } from 'vitest';
 import type { Counters } from '../stats.ts';
-import { ChunkPool } from './chunk-pool.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { SendQueue, type SendQueueHost } from './send-queue.ts';
 import { Stream, type StreamHost } from './stream.ts';
 
 const HOST: SendQueueHost = { currentMs: () => 1, wantFlush() {}, sentEnd() {}, writeTrailers() {} };
 
-const newQueue = (writer = new FrameWriter(new ChunkPool())) =>
+const newQueue = (writer = new FrameWriter()) =>
   new SendQueue(HOST, writer, { queuedResponseBytes: 0 } as Counters, 65_536);
 
 test.each([
@@ -50,7 +49,7 @@ test('many small messages that wait share a few buffers, which are dropped once 
 });
 
 test('messages that had to wait share no DATA frame, and are split only by its size or the window', () => {
-  const writer = new FrameWriter(new ChunkPool());
+  const writer = new FrameWriter();
   const queue = newQueue(writer);
   const stream = new Stream({} as StreamHost, 1, 0, 0);
   for (const length of [0, 10, 20_000, 10_000, 10_000]) queue.message(stream, 0, new Uint8Array(length));
@@ -67,7 +66,7 @@ test('messages that had to wait share no DATA frame, and are split only by its s
 });
 
 test('small responses pass a crowd of large ones, but do not starve it', () => {
-  const writer = new FrameWriter(new ChunkPool());
+  const writer = new FrameWriter();
   const queue = newQueue(writer);
   const respond = (id: number, bytes: number) =>
     queue.message(new Stream({} as StreamHost, id, 65_535, 0), 0, new Uint8Array(bytes));
@@ -95,7 +94,7 @@ test('a reserved response adds to the backlog when it is announced, and not agai
 describe('what counts towards the memory of the server', () => {
   function begin() {
     const counters = { queuedResponseBytes: 0 } as Counters;
-    const queue = new SendQueue(HOST, new FrameWriter(new ChunkPool()), counters, 65_536);
+    const queue = new SendQueue(HOST, new FrameWriter(), counters, 65_536);
     const stream = new Stream({} as StreamHost, 1, 0, 0);
     const countedAfter = (windowBytes: number): number => {
       stream.sendWindow.increase(windowBytes);
