@@ -350,7 +350,6 @@ class TransportServer implements GrpcServer, ConnectionHost {
     }
     this.#ticking?.cancel();
     this.deadlines.close();
-    this.probes.close();
   }
 
   stats(): ServerStats {

@@ -3,7 +3,7 @@
 import { expect, test, vi } from 'vitest';
 import type { ConnectionHost } from '../src/http2/connection.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
-import { BANDWIDTH_PROBE, BULK_BYTES, PROBE_INTERVAL_MS, TRICKLE_MS } from '../src/http2/probe-pacer.ts';
+import { BANDWIDTH_PROBE, PROBE_INTERVAL_MS } from '../src/http2/probe-pacer.ts';
 import { Setting } from '../src/http2/settings.ts';
 import {
   advance,
@@ -59,30 +59,8 @@ test("grpc-go's bandwidth probes are all acknowledged, those in quick succession
   expect(await acknowledgedAfter(probe)).toBe(2);
   advance(PROBE_INTERVAL_MS);
   expect(await acknowledgedAfter()).toBe(3);
-  advance(TRICKLE_MS);
-  expect(await acknowledgedAfter(probe)).toBe(4);
-  // In a trickle, a probe waits longer.
   advance(PROBE_INTERVAL_MS);
   expect(await acknowledgedAfter(probe)).toBe(4);
-  advance(TRICKLE_MS - 1);
-  expect(await acknowledgedAfter()).toBe(4);
-  advance(1);
-  expect(await acknowledgedAfter()).toBe(5);
-  // Bulk output ends that wait, and spares the next probe.
-  const echoHalfBulk = async () => {
-    const streamId = 2 * calls++ + 1;
-    peer.send(call(streamId, '/test.Test/Echo', Buffer.alloc(BULK_BYTES / 2)));
-    await peer.answered(streamId);
-  };
-  advance(PROBE_INTERVAL_MS);
-  await echoHalfBulk();
-  expect(await acknowledgedAfter(probe)).toBe(5);
-  await echoHalfBulk();
-  expect(await acknowledgedAfter()).toBe(6);
-  await echoHalfBulk();
-  await echoHalfBulk();
-  advance(PROBE_INTERVAL_MS);
-  expect(await acknowledgedAfter(probe)).toBe(7);
   peer.end();
 });
 

@@ -7,9 +7,6 @@
  * call waits for that, and the client sizes its window as for a longer link. Other PINGs are answered at
  * once.
  *
- * A connection with a trickle of small responses, such as watch events, has no use for a larger window. Its
- * probe is postponed for longer, but only until it starts to send in bulk.
- *
  * The client enlarges its window only at a new record of bandwidth. A late acknowledgement shows it an
  * average, which may never beat an earlier burst. So probes do not wait while responses are held up behind a
  * window that has failed to grow.
@@ -21,10 +18,6 @@ import { DEFAULT_WINDOW_BYTES } from './flow-control.ts';
 /** The fixed payload by which grpc-go recognises its probe. */
 export const BANDWIDTH_PROBE = Buffer.from([2, 4, 16, 16, 9, 14, 7, 7]);
 export const PROBE_INTERVAL_MS = 20;
-/** Probes less than this apart are a trickle, and are postponed for as long. */
-export const TRICKLE_MS = 1_000;
-/** Output between two probes that ends a trickle: a quarter of the client's initial window. */
-export const BULK_BYTES = 16 * 1024;
 
 interface ProbedConnection {
   acknowledgeProbe(): void;
@@ -54,17 +47,13 @@ export class ConnectionProbes implements ProbedConnection {
 
   /** @param isBacklogged whether responses wait to be sent */
   received(nowMs: number, isBacklogged: boolean): void {
-    const sinceMs = nowMs - this.#acknowledgedMs;
-    if (isBacklogged && this.windowBytes < this.#mostSentBytes) this.acknowledgeProbe();
-    else if (sinceMs < PROBE_INTERVAL_MS) this.#host.probes.delay(this);
-    else if (sinceMs < TRICKLE_MS && this.#sentBytes < BULK_BYTES) this.#host.probes.postpone(this);
-    else this.acknowledgeProbe();
+    const isWindowStuck = isBacklogged && this.windowBytes < this.#mostSentBytes;
+    if (isWindowStuck || nowMs - this.#acknowledgedMs >= PROBE_INTERVAL_MS) this.acknowledgeProbe();
+    else this.#host.probes.delay(this);
   }
 
   sent(bytes: number): void {
-    const wasTrickle = this.#sentBytes < BULK_BYTES;
     this.#sentBytes += bytes;
-    if (wasTrickle && this.#sentBytes >= BULK_BYTES) this.#host.probes.expedite(this);
   }
 
   acknowledgeProbe(): void {
@@ -77,13 +66,10 @@ export class ConnectionProbes implements ProbedConnection {
 
 /** Shared by all connections of a server, so that they need no timers of their own. */
 export class ProbePacer {
-  readonly #env: Pick<TransportEnv, 'setTimer' | 'monotonicMs'>;
+  readonly #env: Pick<TransportEnv, 'setTimer'>;
   #waiting = new Set<ProbedConnection>();
-  /** Due times, earliest first. */
-  readonly #postponed = new Map<ProbedConnection, number>();
-  #sweepTimer: { cancel(): void } | null = null;
 
-  constructor(env: Pick<TransportEnv, 'setTimer' | 'monotonicMs'>) {
+  constructor(env: Pick<TransportEnv, 'setTimer'>) {
     this.#env = env;
   }
 
@@ -92,37 +78,6 @@ export class ProbePacer {
     if (this.#waiting.size === 0) this.#env.setTimer(PROBE_INTERVAL_MS, () => this.#release());
     if (this.#waiting.has(connection)) connection.acknowledgeProbe();
     else this.#waiting.add(connection);
-  }
-
-  /** Has the probe acknowledged after `TRICKLE_MS` or on `expedite`. An earlier one is acknowledged now. */
-  postpone(connection: ProbedConnection): void {
-    this.expedite(connection);
-    this.#postponed.set(connection, this.#env.monotonicMs() + TRICKLE_MS);
-    if (this.#sweepTimer === null) this.#sweep();
-  }
-
-  /** Acknowledges the connection's postponed probe, if it has one. */
-  expedite(connection: ProbedConnection): void {
-    if (this.#postponed.delete(connection)) connection.acknowledgeProbe();
-  }
-
-  /** Call this once all connections have closed. */
-  close(): void {
-    this.#sweepTimer?.cancel();
-  }
-
-  #sweep(): void {
-    this.#sweepTimer = null;
-    const nowMs = this.#env.monotonicMs();
-    for (const [connection, dueMs] of this.#postponed) {
-      if (dueMs > nowMs) {
-        this.#sweepTimer = this.#env.setTimer(Math.max(dueMs - nowMs, PROBE_INTERVAL_MS), () =>
-          this.#sweep(),
-        );
-        break;
-      }
-      this.expedite(connection);
-    }
   }
 
   #release(): void {
