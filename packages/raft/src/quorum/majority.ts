@@ -20,17 +20,7 @@ export function majority(voterCount: number): number {
  */
 export function majorityReached(voters: readonly NodeId[], reached: (id: NodeId) => number): number {
   if (voters.length === 0) return Number.POSITIVE_INFINITY;
-  const sorted: number[] = [];
-  for (const id of voters) {
-    // For a handful of values, insertion sort is cheaper than a comparator.
-    const value = reached(id);
-    let place = sorted.length;
-    while (place > 0 && sorted[place - 1]! > value) {
-      sorted[place] = sorted[place - 1]!;
-      place -= 1;
-    }
-    sorted[place] = value;
-  }
+  const sorted = voters.map((id) => reached(id)).sort((a, b) => a - b);
   return sorted[voters.length - majority(voters.length)]!;
 }
 

@@ -7,7 +7,7 @@
 
 import { decodeConfChange, type Entry, EntryType, ProtocolError } from '@quorate/raft';
 import { decodeEntry, encodeEntry, timeOfEntry, withTime } from '../apply/entry-codec.ts';
-import type { Operation, TxnStep } from '../apply/operations.ts';
+import type { Operation } from '../apply/operations.ts';
 import { decodeChange } from '../membership/change.ts';
 import type { Caller } from '../operation/access.ts';
 
@@ -23,18 +23,8 @@ export function encodeChecked(
   stamp?: Uint8Array,
 ): Uint8Array {
   const data = encodeEntry(origin, sequence, operation, caller, stamp);
-  if (!alwaysDecodes(operation)) decodeEntry(data);
+  decodeEntry(data);
   return data;
-}
-
-/** The most frequent operations hold only flags, numbers and byte strings, and nothing nested. */
-function alwaysDecodes(operation: Operation): boolean {
-  if (operation.kind === 'txn') return operation.success.every(isFlat) && operation.failure.every(isFlat);
-  return isFlat(operation);
-}
-
-function isFlat({ kind }: Operation | TxnStep): boolean {
-  return kind === 'put' || kind === 'delete-range' || kind === 'range';
 }
 
 /** @throws ProtocolError if a follower's proposal cannot be decoded */
