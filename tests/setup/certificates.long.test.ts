@@ -42,7 +42,7 @@ test('every member refuses a revoked certificate, and one of an authority that h
   await run('cert rotate-ca --wait=2m');
   await expectServed(ports[1], issued('old'));
   await issue('new');
-  await run('cert rotate-ca --finish --force --wait=2m');
+  await run('cert rotate-ca --finish --yes --wait=2m');
   await expectRefused('old');
   await expectServed(ports[1], issued('new'));
 });
