@@ -294,19 +294,6 @@ describe.skipIf(CHROMIUM === null)('the console says only what it knows', () => 
     expect(await queue.stats()).toMatchObject({ ready: 1, dead: 0 });
   });
 
-  test('Cluster says why a member of an older release has no figures', async () => {
-    const tab = await open('keys');
-    await tab.page.route('**/quorate/members', async (route) => {
-      const { header, members } = await (await route.fetch()).json();
-      await route.fulfill({
-        json: { header, members: members.map(({ member }) => ({ member, is_up: true })) },
-      });
-    });
-    await tab.go('cluster');
-    await tab.sees('runs an older release');
-    await tab.page.unrouteAll({ behavior: 'ignoreErrors' });
-  });
-
   test('an error is in the language of the page', async () => {
     const tab = await open('access/roles', undefined, 'zh-CN');
     await tab.click('添加角色');

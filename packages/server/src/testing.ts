@@ -9,7 +9,7 @@ export { Lessor } from './lease/lessor.ts';
 export { followRetention } from './member/auto-compaction.ts';
 export { ClientGate } from './member/client-gate.ts';
 export { Member } from './member/member.ts';
-export { type ComponentFactories, startMember } from './member/start-member.ts';
+export { startMember } from './member/start-member.ts';
 export { memberIdOf } from './membership/ids.ts';
 export { unstartedMember, writeInitialMembers } from './membership/members.ts';
 export { bcryptHasher } from './node/bcrypt.ts';

@@ -206,14 +206,6 @@ function Members({ cluster }: { cluster: ClusterState }): VNode {
           )}
         </p>
       )}
-      {members.some(({ isUp, status }) => isUp && status === null) && (
-        <p class="card-foot">
-          {t(
-            'A member without figures runs an older release. Until it is upgraded, use ctl to see its size, defragment it, or take the lead from it.',
-            '没有数据的成员运行的是旧版本。升级之前，请使用 ctl 查看其大小、整理碎片或转移其领导权。',
-          )}
-        </p>
-      )}
     </Card>
   );
 }

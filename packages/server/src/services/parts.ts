@@ -6,8 +6,12 @@ export const SHARED_RECORD_BYTES = 32 * 1024;
 
 /** A length-delimited field around `content`, which is not copied. */
 export function fieldParts(tag: number, content: readonly Uint8Array[]): Uint8Array[] {
-  const bytes = content.reduce((sum, part) => sum + part.length, 0);
+  const bytes = lengthOf(content);
   const head = new WireWriter(sizeDelimited(bytes) - bytes);
   head.beginDelimited(tag, bytes);
   return [head.buffer, ...content.filter((part) => part.length > 0)];
+}
+
+export function lengthOf(parts: readonly { readonly length: number }[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
 }

@@ -6,7 +6,7 @@ import { SecuredCluster } from './secured-cluster.ts';
 
 const { Members, Maintain } = services['quoratepb.Quorate'];
 
-it('Members and Maintain tell a member of an older release from one that cannot be reached', async () => {
+it('Members and Maintain tell of a member that cannot be reached', async () => {
   const cluster = await SecuredCluster.start(3);
   const [other] = cluster.others(cluster.entry);
   const { memberId } = other;
@@ -19,8 +19,7 @@ it('Members and Maintain tell a member of an older release from one that cannot 
     const refusal = await refusalOf(cluster.root(Maintain, { memberId, task: Task.DEFRAGMENT }));
     return [isUp, status, refusal];
   };
-  expect(await seenWith('PEER_METHOD')).toEqual([true, undefined, [9, 'etcdserver: not capable']]);
   const lost = [14, 'etcdserver: request timed out, possibly due to connection lost'];
-  for (const code of ['PEER_UNREACHABLE', 'PEER_TIMEOUT'])
+  for (const code of ['PEER_UNREACHABLE', 'PEER_TIMEOUT', 'PEER_METHOD'])
     expect(await seenWith(code)).toEqual([false, undefined, lost]);
 });

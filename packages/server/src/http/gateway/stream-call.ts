@@ -16,6 +16,7 @@ import type { Budget, Reservation, WorkQueue } from '@quorate/runtime';
 import { CALL_BYTES } from '../../config/memory.ts';
 import type { Timer } from '../../env.ts';
 import { statusOfCode } from '../../services/error-map.ts';
+import { lengthOf } from '../../services/parts.ts';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
 import { isSplitAtFields, jsonChunks, jsonText } from '../json/encode.ts';
@@ -232,7 +233,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
 
   /** A large message stays in its parts if it can, so that the watchers of an event do not copy it each. */
   writeParts(parts: readonly Uint8Array[]): boolean {
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    const bytes = lengthOf(parts);
     return this.#send(bytes > SMALL_BYTES && isSplitAtFields(parts) ? parts : [Buffer.concat(parts)], bytes);
   }
 

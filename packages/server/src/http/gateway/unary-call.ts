@@ -2,6 +2,7 @@
 
 import { Status, type UnaryCall } from '@quorate/grpc-server';
 import type { Budget } from '@quorate/runtime';
+import { lengthOf } from '../../services/parts.ts';
 import { type CallOptions, GatewayCall } from './call.ts';
 
 export interface UnaryAnswer {
@@ -38,8 +39,7 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall {
   /** The parts are not joined, since copying a large response would block the event loop. */
   replyParts(parts: readonly Uint8Array[], release?: () => void): void {
     if (!this.markEnded(Status.OK)) return;
-    let bytes = 0;
-    for (const part of parts) bytes += part.length;
+    const bytes = lengthOf(parts);
     this.observer?.messageSent?.(this.path, bytes);
     this.#onAnswer({ status: Status.OK, message: '', parts, bytes, release, headers: this.responseHeaders });
   }

@@ -12,6 +12,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Accounts } from '../../config/accounts.ts';
 import type { Env } from '../../env.ts';
 import { LocalClient } from '../../services/local-client.ts';
+import { lengthOf } from '../../services/parts.ts';
 import { chunksOf } from '../chunk-queue.ts';
 import { readBody } from '../gateway/body.ts';
 import { type GatewayOptions, SMALL_BYTES, sendChunks } from '../gateway/gateway.ts';
@@ -152,8 +153,4 @@ export class RecipeApi {
 function* chunksOfLine(parts: readonly string[]): Generator<string, void> {
   if (lengthOf(parts) <= SMALL_BYTES) yield parts.join('');
   else for (const part of parts) yield* chunksOf(part);
-}
-
-function lengthOf(parts: readonly string[]): number {
-  return parts.reduce((sum, { length }) => sum + length, 0);
 }

@@ -2,6 +2,7 @@
  * Lets `top` and the audit log see the calls that pass the point of authorization, denied ones too. While
  * nobody observes, a call costs one comparison.
  */
+
 import { type CallContext, Status, type UnaryCall, type UnaryHandler } from '@quorate/grpc-server';
 import { Listeners } from '../../concurrency/listeners.ts';
 import type { Access } from '../../operation/access.ts';
@@ -9,6 +10,7 @@ import type { Authenticator } from '../auth/authenticator.ts';
 import { AuthorizedCall } from '../auth/authorized-call.ts';
 import { accessRules, MAX_ANONYMOUS_BYTES, PUBLIC, type Rule } from '../auth/policy.ts';
 import type { WireStatus } from '../error-map.ts';
+import { lengthOf } from '../parts.ts';
 import { type Route, replyParts } from '../unary.ts';
 
 /** A unary call, or one request on a stream. Its bytes are valid only while `CallObserver.begin` runs. */
@@ -176,8 +178,4 @@ class ReportingCall extends AuthorizedCall<UnaryCall> implements UnaryCall {
     this.#onEnd({ status, message }, NO_RESPONSE, 0);
     this.inner.fail(status, message);
   }
-}
-
-export function lengthOf(parts: readonly Uint8Array[]): number {
-  return parts.reduce((sum, { length }) => sum + length, 0);
 }

@@ -8,14 +8,16 @@
  *
  * A user who is over its limits is slowed in both directions, except on a stream that renews leases.
  */
+
 import { Status, type StreamCall, type StreamHandler, type StreamListener } from '@quorate/grpc-server';
 import type { AuthObserver, Grants } from '../../auth/auth-store.ts';
 import type { Denial } from '../../auth/authorize.ts';
 import { DomainError } from '../../errors.ts';
 import type { Allowance } from '../../limits/throttle.ts';
 import { type Access, ANY_USER } from '../../operation/access.ts';
-import { lengthOf, type ObservedCalls } from '../activity/observed-calls.ts';
+import type { ObservedCalls } from '../activity/observed-calls.ts';
 import { resumableStatusOf, statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
+import { lengthOf } from '../parts.ts';
 import { writeParts } from '../streams.ts';
 import { type Admission, statusOfDenial } from './admission.ts';
 import { AuthorizedCall } from './authorized-call.ts';

@@ -8,6 +8,7 @@
  *
  * Unary calls are here, streams in `authorized-stream.ts`. Services contain no rules of their own.
  */
+
 import type { Handler, Status, UnaryCall, UnaryHandler } from '@quorate/grpc-server';
 import { metadataKeys, services } from '@quorate/proto';
 import type { Denial } from '../../auth/authorize.ts';
@@ -15,6 +16,7 @@ import { CALL_BYTES } from '../../config/memory.ts';
 import type { Allowance } from '../../limits/throttle.ts';
 import { type Access, ANY_USER, type Caller, ROOT, withOwnKeys } from '../../operation/access.ts';
 import { ObservedCalls } from '../activity/observed-calls.ts';
+import { lengthOf } from '../parts.ts';
 import { endIfAbandoned, fail, refuse, replyParts } from '../unary.ts';
 import { Admission, statusOfDenial } from './admission.ts';
 import type { Authenticator } from './authenticator.ts';
@@ -186,7 +188,7 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
   }
 
   replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
-    this.#allowance?.spend(parts.reduce((sum, { length }) => sum + length, 0));
+    this.#allowance?.spend(lengthOf(parts));
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);
     else replyParts(this.inner, parts, onSent);

@@ -1,6 +1,6 @@
 /**
  * The methods Members and Maintain, through which a caller who can reach one member reaches them all. Peer
- * calls carry the same messages. A member of a release without them answers that it lacks the method.
+ * calls carry the same messages.
  */
 import { Status, type UnaryCall } from '@quorate/grpc-server';
 import {
@@ -62,8 +62,8 @@ export function otherMemberHandlers(member: ServedMember, header: ResponseHeader
       return MemberReport.decode(
         await ask(id, REPORT_CALL, MembersRequest.encode(request), REPORT_TIMEOUT_MS),
       );
-    } catch (error) {
-      return { isUp: error instanceof PeerError && error.code === 'PEER_METHOD' };
+    } catch {
+      return { isUp: false };
     }
   }
 
@@ -132,8 +132,8 @@ export function otherMemberHandlers(member: ServedMember, header: ResponseHeader
 /** A client knows the codes of the registry, and not those between members. */
 function throwForClient(error: Error): never {
   const code = error instanceof PeerError ? error.code : null;
-  if (code === 'PEER_METHOD') throw new DomainError('NOT_CAPABLE');
-  if (code === 'PEER_UNREACHABLE' || code === 'PEER_TIMEOUT')
+  // A member that is still starting does not know the method yet.
+  if (code === 'PEER_UNREACHABLE' || code === 'PEER_TIMEOUT' || code === 'PEER_METHOD')
     throw new DomainError('TIMEOUT_DUE_TO_CONNECTION_LOST');
   throw error;
 }
