@@ -218,12 +218,12 @@ const LAYERS: Record<string, readonly string[]> = {
 const folderOf = (path: string) => path.split('/')[0]!;
 
 /** The imports between the sources of a package. Imports of types and dynamic imports count too. */
-function importsWithin(name: string) {
+function importsWithin(name: string, withTypes = true) {
   const folder = `packages/${name}/src/`;
   return all
     .filter(({ path, isTest }) => path.startsWith(folder) && !isTest)
     .flatMap(({ path, text }) =>
-      imports(text)
+      imports(withTypes ? text : text.replace(/^import type [^;]*;/gm, ''))
         .filter((specifier) => specifier.startsWith('.'))
         .map((specifier) => ({
           from: relative(folder, path),
@@ -243,6 +243,24 @@ describe.each(Object.entries(LAYERS))('the layers of %s', (name, order) => {
   it('imports point downwards, so the folders form no circle', () => {
     const rankOf = (path: string) => order.indexOf(folderOf(path));
     expect(edges.filter(({ from, to }) => rankOf(from) < rankOf(to))).toEqual([]);
+  });
+});
+
+describe('circles of imports', () => {
+  // The roles of raft call each other, as do the parts of the simulators.
+  const names = readdirSync(join(root, 'packages')).filter((name) => !['raft', 'testing'].includes(name));
+
+  it.each(names)('the files of %s form none', (name) => {
+    // Within a folder of the server, an operation and its state may name each other's types.
+    let edges = importsWithin(name, name !== 'server');
+    // What remains when files without imports or importers are taken away, again and again, lies on a circle.
+    for (let before = -1; edges.length !== before;) {
+      before = edges.length;
+      const importers = new Set(edges.map(({ from }) => from));
+      const imported = new Set(edges.map(({ to }) => to));
+      edges = edges.filter(({ from, to }) => imported.has(from) && importers.has(to));
+    }
+    expect(edges).toEqual([]);
   });
 });
 

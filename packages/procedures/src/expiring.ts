@@ -48,7 +48,7 @@ export function* limitRate(
   };
 }
 
-/** @returns the answer, the ledger's new buckets if they change, and for how long they must be kept */
+/** @returns the answer, the window's new buckets if they change, and for how long they must be kept */
 export function decideRate(
   stored: Pick<ProcedureRecord, 'value' | 'lease'> | undefined,
   { limit, perMs, count, cost, fixed }: AnyRateRequest,

@@ -27,7 +27,7 @@ export interface Now {
 
 export type Bucket = readonly [untilMs: number, count: number];
 
-/** What a ledger's times refer to: the time of day of the members, or the end of the key's lease. */
+/** What a window's times refer to: the time of day of the members, or the end of the key's lease. */
 export type WindowClock = 'members' | 'lease';
 
 /** An admission counts for at most this fraction of `perMs` too long. */

@@ -14,12 +14,12 @@ import { type BatchHeader, commandsOf, headerOf } from './batch.ts';
 import { isCheck, versionOf } from './control.ts';
 import type { Digests } from './digests.ts';
 import { ApplyError } from './errors.ts';
-import { Ledger } from './ledger.ts';
 import { fromConfChange } from './membership.ts';
 import type { Settings } from './options.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
 import type { Snapshots } from './snapshots.ts';
+import { SystemState } from './system-state.ts';
 
 /** How long applying may keep the event loop from heartbeats and sockets. */
 const SLICE_MS = 10;
@@ -41,7 +41,7 @@ export interface ApplierHost {
 }
 
 export class Applier {
-  ledger: Ledger;
+  system: SystemState;
   /** The last entry of the log that was applied. */
   applied: { readonly index: number; readonly term: number } = { index: 0, term: 0 };
   readonly #host: ApplierHost;
@@ -54,9 +54,9 @@ export class Applier {
   #isRunning = false;
   #sliceEndMs = 0;
 
-  constructor(host: ApplierHost, ledger: Ledger, storedIndex: number) {
+  constructor(host: ApplierHost, system: SystemState, storedIndex: number) {
     this.#host = host;
-    this.ledger = ledger;
+    this.system = system;
     this.#storedIndex = storedIndex;
   }
 
@@ -99,7 +99,7 @@ export class Applier {
   async #apply(entry: Entry): Promise<void> {
     const header = headerOf(entry);
     if (header === null) this.#applyChange(entry);
-    else if (this.ledger.admit(header)) await this.#applyBatch(entry, header);
+    else if (this.system.admit(header)) await this.#applyBatch(entry, header);
     else if (isCheck(header)) await this.#check(entry.index);
     else this.#host.proposals.onSkipped(header);
     this.#host.snapshots.appliedBytes += entry.data.length;
@@ -112,12 +112,12 @@ export class Applier {
     const waiters = proposals.waitersOf(header);
     const commands = commandsOf(entry);
     for (let at = 0; at < commands.length; at++) {
-      const index = ++this.ledger.commandIndex;
+      const index = ++this.system.commandIndex;
       if (index <= this.#storedIndex) continue;
       let command: unknown = commands[at];
       try {
         command = codec.decode(commands[at]!);
-        let result = machine.apply(command, { index, version: this.ledger.machineVersion });
+        let result = machine.apply(command, { index, version: this.system.machineVersion });
         if (isPromiseLike(result)) result = await result;
         waiters?.[at]?.resolve(result);
       } catch (cause) {
@@ -133,10 +133,10 @@ export class Applier {
     const version = versionOf(entry);
     if (version !== null) {
       this.#checkVersion(version);
-      this.ledger.machineVersion = Math.max(this.ledger.machineVersion, version);
+      this.system.machineVersion = Math.max(this.system.machineVersion, version);
     } else if (entry.type === EntryType.confChange) {
       const change = fromConfChange(decodeConfChange(entry.data));
-      if (this.ledger.change(change)) this.#host.raft.applyConfChange(entry);
+      if (this.system.change(change)) this.#host.raft.applyConfChange(entry);
     }
   }
 
@@ -150,12 +150,12 @@ export class Applier {
     const { digests, replayIndex } = this.#host;
     // A digest at each old check would slow the start down. The node asks for a new check instead.
     if (index <= replayIndex || this.#isMachineAhead) return;
-    await digests.take(index, this.ledger.position, this.ledger.membership);
+    await digests.take(index, this.system.position, this.system.membership);
   }
 
   /** Whether the machine has stored commands that the replay of the log has yet to reach. */
   get #isMachineAhead(): boolean {
-    return this.ledger.commandIndex < this.#storedIndex;
+    return this.system.commandIndex < this.#storedIndex;
   }
 
   async #restore(): Promise<void> {
@@ -164,23 +164,23 @@ export class Applier {
     if (this.#host.signal.aborted) return;
     const { meta, data } = this.#incoming!;
     this.#incoming = null;
-    const { ledger, isStream } = Ledger.decode(data);
-    this.#checkVersion(ledger.machineVersion);
-    if (this.#host.settings.machine.appliedIndex === undefined || ledger.commandIndex > this.#storedIndex) {
-      await this.#host.snapshots.restore(meta, ledger.position, isStream);
+    const { system, isStream } = SystemState.decode(data);
+    this.#checkVersion(system.machineVersion);
+    if (this.#host.settings.machine.appliedIndex === undefined || system.commandIndex > this.#storedIndex) {
+      await this.#host.snapshots.restore(meta, system.position, isStream);
     }
-    this.ledger = ledger;
+    this.system = system;
     this.#host.snapshots.appliedBytes = 0;
     this.#host.digests.onRestored();
-    this.#host.proposals.onRestored(ledger);
+    this.#host.proposals.onRestored(system);
     this.#advanceTo(meta);
   }
 
   /** Resolves once the machine may change again. The snapshot is finished while entries are applied. */
   #takeSnapshot(): Promise<void> {
     const read = Promise.withResolvers<void>();
-    const meta = { ...this.applied, conf: this.ledger.membership.conf };
-    const taken = this.#host.snapshots.take(meta, this.ledger, read.resolve).then(() => {
+    const meta = { ...this.applied, conf: this.system.membership.conf };
+    const taken = this.#host.snapshots.take(meta, this.system, read.resolve).then(() => {
       this.#host.onApplied();
       this.wake();
     });

@@ -3,7 +3,7 @@
  *
  *     version u8 | isOldest u8 | node u64 | incarnation u48 | sequence u48 | (length u32 | command)*
  *
- * Numbers are big endian. `ledger.ts` uses the header to apply each batch once.
+ * Numbers are big endian. `system-state.ts` uses the header to apply each batch once.
  */
 import { type Entry, EntryType, type NodeId } from '@quorate/raft';
 

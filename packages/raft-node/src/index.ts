@@ -1,5 +1,6 @@
 /** `@quorate/raft-node`: the public names. */
 
+export type { RaftNodeEvents } from './driver.ts';
 export type { Env } from './env.ts';
 export { ApplyError, RaftNodeError, type RaftNodeErrorCode } from './errors.ts';
 export {
@@ -25,7 +26,6 @@ export { FileStorage, type FileStorageOptions } from './node/file-storage.ts';
 export { GrpcTransport, type GrpcTransportOptions, type TlsOptions } from './node/grpc-transport.ts';
 export type { ClusterOptions, RaftNodeOptions } from './options.ts';
 export type { RaftNode } from './raft-node.ts';
-export type { RaftNodeEvents } from './replica.ts';
 export type { RequestOptions } from './request.ts';
 export { decodeRows, encodeRows } from './rows.ts';
 export { startRaftNode } from './start.ts';

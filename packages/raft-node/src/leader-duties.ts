@@ -62,7 +62,7 @@ export class LeaderDuties {
     const { raft, reports, applier, settings } = this.#host;
     const versions = this.#host.others().map(({ id }) => reports.freshOf(id)?.version ?? 0);
     const lowest = Math.min(settings.version, ...versions);
-    if (lowest <= Math.max(applier.ledger.machineVersion, this.#proposedVersion)) return;
+    if (lowest <= Math.max(applier.system.machineVersion, this.#proposedVersion)) return;
     if (raft.propose(versionEntry(lowest)).accepted) this.#proposedVersion = lowest;
   }
 
@@ -75,7 +75,7 @@ export class LeaderDuties {
       const report = reports.freshOf(id);
       return report?.needsCheck && report.appliedIndex >= index;
     });
-    const hasChanged = digests.needsCheck || digests.checkedCommandIndex !== applier.ledger.commandIndex;
+    const hasChanged = digests.needsCheck || digests.checkedCommandIndex !== applier.system.commandIndex;
     const result = (isAsked || hasChanged) && raft.propose(CHECK_ENTRY);
     if (result && 'index' in result) this.#lastCheck = { index: result.index, at: clock.now };
   }

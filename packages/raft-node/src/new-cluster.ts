@@ -9,7 +9,6 @@ import { asBuffer, withHeader } from './batch.ts';
 import { newClusterName } from './cluster-name.ts';
 import { versionOf } from './control.ts';
 import { inquire } from './inquiry.ts';
-import { Ledger } from './ledger.ts';
 import type { Membership, Peer } from './membership.ts';
 import { nodeEnv } from './node/env.ts';
 import { readExport } from './node/export-file.ts';
@@ -23,8 +22,9 @@ import {
   identityOf,
   storageOf,
 } from './options.ts';
-import { checkNotDiverged, initialLedger, replay } from './recovery.ts';
+import { checkNotDiverged, initialSystemState, replay } from './recovery.ts';
 import type { NodeStorage, Recovered } from './storage.ts';
+import { SystemState } from './system-state.ts';
 
 /** The options that all nodes of a new cluster are started with from then on. */
 export interface NewCluster {
@@ -120,12 +120,12 @@ function membershipsOf(
   settings: ClusterSettings,
   recovered: Recovered,
 ): { committed: Membership; latest: Membership } {
-  const ledger = initialLedger(settings, recovered);
-  let committed = ledger.membership;
-  for (const { entry } of replay(ledger, recovered)) {
-    if (entry.index <= (recovered.hardState?.commit ?? 0)) committed = ledger.membership;
+  const system = initialSystemState(settings, recovered);
+  let committed = system.membership;
+  for (const { entry } of replay(system, recovered)) {
+    if (entry.index <= (recovered.hardState?.commit ?? 0)) committed = system.membership;
   }
-  return { committed, latest: ledger.membership };
+  return { committed, latest: system.membership };
 }
 
 async function checkQuorumIsLost(
@@ -153,11 +153,11 @@ function listOf(ids: readonly NodeId[]): string {
 
 /** A snapshot with the same state and indexes of commands, for a cluster that only has `founder`. */
 function firstSnapshot(data: Uint8Array, founder: Peer): Snapshot {
-  const { ledger: old, isStream } = Ledger.decode(data);
-  const ledger = Ledger.founded([founder]);
-  ledger.commandIndex = old.commandIndex;
-  ledger.machineVersion = old.machineVersion;
-  return { meta: { index: 1, term: TERM, conf: ledger.membership.conf }, data: ledger.encode(isStream) };
+  const { system: old, isStream } = SystemState.decode(data);
+  const system = SystemState.founded([founder]);
+  system.commandIndex = old.commandIndex;
+  system.machineVersion = old.machineVersion;
+  return { meta: { index: 1, term: TERM, conf: system.membership.conf }, data: system.encode(isStream) };
 }
 
 /**
@@ -165,7 +165,7 @@ function firstSnapshot(data: Uint8Array, founder: Peer): Snapshot {
  */
 function* entriesToKeep(settings: ClusterSettings, recovered: Recovered): Generator<Uint8Array> {
   let sequence = 0;
-  for (const { entry, hasCommands } of replay(initialLedger(settings, recovered), recovered)) {
+  for (const { entry, hasCommands } of replay(initialSystemState(settings, recovered), recovered)) {
     if (versionOf(entry) !== null) yield entry.data;
     if (!hasCommands) continue;
     const header = { node: settings.id, incarnation: 0, sequence: ++sequence, isOldest: true };

@@ -2,15 +2,15 @@
  * This node's commands, from `propose` until they are applied here.
  *
  * Batches are numbered and sent in order. When the leader changes, or one does not reach the log, all pending
- * ones are sent again. The ledger skips the repeats, so each is applied once, in the order of the calls.
- * A command whose caller has stopped waiting is left out if its batch has never been sent.
+ * ones are sent again. The system state skips the repeats, so each is applied once, in the order of the
+ * calls. A command whose caller has stopped waiting is left out if its batch has never been sent.
  */
 import type { Entry, NodeId, RawNode } from '@quorate/raft';
 import { BatchBuilder, type BatchHeader, commandsOf, headerOf, withHeader } from './batch.ts';
 import { type Clock, RETRY_TICKS } from './clock.ts';
 import { RaftNodeError } from './errors.ts';
-import type { Ledger } from './ledger.ts';
 import type { Request } from './request.ts';
+import type { SystemState } from './system-state.ts';
 
 const MIB = 1024 * 1024;
 export const MAX_COMMAND_BYTES = 16 * MIB;
@@ -107,7 +107,7 @@ export class Proposals {
     }
   }
 
-  /** The ledger has skipped this batch, so its place in the log is worth nothing. */
+  /** The system state has skipped this batch, so its place in the log is worth nothing. */
   onSkipped(header: BatchHeader): void {
     const batch = this.#find(header);
     if (batch !== undefined) batch.isLogged = false;
@@ -123,8 +123,8 @@ export class Proposals {
   }
 
   /** Fails the batches that were applied before a snapshot which this node has restored. */
-  onRestored(ledger: Ledger): void {
-    const last = ledger.lastSequence(this.#node, this.#incarnation);
+  onRestored(system: SystemState): void {
+    const last = system.lastSequence(this.#node, this.#incarnation);
     while (Number.isFinite(last) && this.#batches.length > 0 && this.#batches[0]!.header.sequence <= last) {
       this.#dropOldest(
         new RaftNodeError('RESULT_LOST', 'the command was applied, but its result is unknown'),

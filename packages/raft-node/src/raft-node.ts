@@ -1,13 +1,13 @@
-/** The public face of a running node. `replica.ts` does the work. */
+/** The public face of a running node. `driver.ts` does the work. */
 import { EventEmitter } from 'node:events';
 import type { Writable } from 'node:stream';
 import type { NodeId } from '@quorate/raft';
+import type { Driver, RaftNodeEvents } from './driver.ts';
 import { RaftNodeError } from './errors.ts';
 import type { Goal } from './goals.ts';
 import { type Change, type Peer, toConfChange } from './membership.ts';
 import { checkDestination, writeExport } from './node/export-file.ts';
 import { checkId, checkPeer } from './options.ts';
-import type { RaftNodeEvents, Replica } from './replica.ts';
 import { Request, type RequestOptions } from './request.ts';
 import { type RaftNodeStatus, statusOf } from './status.ts';
 import { transferTo } from './transfer.ts';
@@ -17,14 +17,14 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
   extends EventEmitter<RaftNodeEvents>
   implements AsyncDisposable
 {
-  readonly #replica: Replica;
+  readonly #driver: Driver;
 
   /** @internal */
-  constructor(replica: Replica) {
+  constructor(driver: Driver) {
     super();
-    this.#replica = replica;
+    this.#driver = driver;
     // A listener runs in a microtask of its own, so that its exception is not taken for the node's.
-    replica.emit = (name, ...details) => queueMicrotask(() => (this as EventEmitter).emit(name, ...details));
+    driver.emit = (name, ...details) => queueMicrotask(() => (this as EventEmitter).emit(name, ...details));
   }
 
   /**
@@ -32,7 +32,7 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
    * @returns what this node's machine returned for it
    */
   propose(command: Command, options?: RequestOptions): Promise<Result> {
-    const { signal, settings, proposals } = this.#replica;
+    const { signal, settings, proposals } = this.#driver;
     try {
       signal.throwIfAborted();
       const data = settings.codec.encode(command);
@@ -53,7 +53,7 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
     const hasQuery = typeof first === 'function';
     try {
       const request = this.#begin(hasQuery ? second : (first ?? second));
-      this.#replica.reads.add(hasQuery ? first : undefined, request);
+      this.#driver.reads.add(hasQuery ? first : undefined, request);
       return request.promise;
     } catch (error) {
       return Promise.reject(error);
@@ -65,21 +65,21 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
    * which the `membership` event reports. Repeating the call is harmless.
    */
   async addMember(peer: Peer, options?: RequestOptions): Promise<void> {
-    checkPeer(peer, this.#replica.settings.transport);
+    checkPeer(peer, this.#driver.settings.transport);
     const { id, address } = peer;
     const isAdded = (): boolean =>
-      this.#replica.membership().members.some((each) => each.id === id && each.address === address);
+      this.#driver.membership().members.some((each) => each.id === id && each.address === address);
     await this.#change({ kind: 'add-learner', id, address }, isAdded, options);
   }
 
   /** Removes a node for good, which then stops. Repeating the call is harmless. */
   async removeMember(id: NodeId, options?: RequestOptions): Promise<void> {
     checkId(id);
-    const isRemoved = (): boolean => this.#replica.membership().get(id)?.role === 'removed';
+    const isRemoved = (): boolean => this.#driver.membership().get(id)?.role === 'removed';
     try {
       await this.#change({ kind: 'remove-node', id }, isRemoved, options);
     } catch (error) {
-      if ((error as RaftNodeError).code !== 'REMOVED' || id !== this.#replica.settings.id) throw error;
+      if ((error as RaftNodeError).code !== 'REMOVED' || id !== this.#driver.settings.id) throw error;
     }
   }
 
@@ -89,13 +89,13 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
    */
   async transferLeadership(to: NodeId, options?: RequestOptions): Promise<void> {
     checkId(to);
-    await this.#pursueAfterRead(() => transferTo(to, this.#replica), options);
+    await this.#pursueAfterRead(() => transferTo(to, this.#driver), options);
   }
 
   /** Takes a snapshot on this node now, for example to shorten its next start. */
   async snapshot(options?: RequestOptions): Promise<void> {
     const request = this.#begin(options);
-    this.#replica.goals.add(this.#snapshotGoal(), request);
+    this.#driver.goals.add(this.#snapshotGoal(), request);
     await request.promise;
   }
 
@@ -110,7 +110,7 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
     const request = this.#begin(options);
     request.mayTakeEffect = true;
     const ended = new AbortController();
-    const { signal: stopped } = this.#replica;
+    const { signal: stopped } = this.#driver;
     const fail = (error: unknown): void => request.reject(stopped.aborted ? stopped.reason : error);
     // A stream may fail while the snapshot is being taken, which would end the process without a listener.
     if (typeof destination !== 'string') destination.on('error', fail);
@@ -128,12 +128,12 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
 
   /** This node's own view, which may be out of date unless it follows a `read`. */
   status(): RaftNodeStatus {
-    return statusOf(this.#replica);
+    return statusOf(this.#driver);
   }
 
   /** Rejects the pending requests, and resolves once the machine is idle and the folder and port are free. */
   stop(): Promise<void> {
-    return this.#replica.stop();
+    return this.#driver.stop();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -141,7 +141,7 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
   }
 
   #begin(options: RequestOptions | undefined): Request {
-    const { signal, clock, settings, loop } = this.#replica;
+    const { signal, clock, settings, loop } = this.#driver;
     signal.throwIfAborted();
     loop.schedule();
     return new Request(clock, settings.env, options);
@@ -151,11 +151,11 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
     const goal: Goal = {
       isReached: (): boolean => {
         if (isMade()) return true;
-        const objection = this.#replica.membership().objectionTo(change);
+        const objection = this.#driver.membership().objectionTo(change);
         if (objection !== null) throw new RaftNodeError('INVALID', objection);
         return false;
       },
-      attempt: () => this.#replica.raft.proposeConfChange(toConfChange(change)).accepted,
+      attempt: () => this.#driver.raft.proposeConfChange(toConfChange(change)).accepted,
     };
     return this.#pursueAfterRead(() => goal, options);
   }
@@ -165,19 +165,19 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
     options: RequestOptions & { signal: AbortSignal },
   ): Promise<void> {
     await this.#pursueAfterRead(() => this.#snapshotGoal(), options);
-    const { settings, snapshots, signal: stopped } = this.#replica;
+    const { settings, snapshots, signal: stopped } = this.#driver;
     const signal = AbortSignal.any([stopped, options.signal]);
     signal.throwIfAborted();
     const { meta, data } = snapshots.newest!;
     const copied = settings.storage.readSnapshot(meta.index, (content) =>
       writeExport(destination, data, content, signal),
     );
-    this.#replica.track(copied.catch(() => {}));
+    this.#driver.track(copied.catch(() => {}));
     await copied;
   }
 
   #snapshotGoal(): Goal {
-    const { applier, snapshots } = this.#replica;
+    const { applier, snapshots } = this.#driver;
     const { index } = applier.applied;
     const earlierFailure = snapshots.failure;
     const isTaken = (): boolean => (snapshots.newest?.meta.index ?? 0) >= index;
@@ -197,7 +197,7 @@ export class RaftNode<Command = Uint8Array, Result = unknown>
 
   /** A goal is judged by the cluster's current state, which this node may not have before a read. */
   #pursueAfterRead(goalOf: () => Goal, options: RequestOptions | undefined): Promise<unknown> {
-    const { signal, goals, loop } = this.#replica;
+    const { signal, goals, loop } = this.#driver;
     const request = this.#begin(options);
     this.read(options)
       .then(() => {

@@ -11,32 +11,32 @@ import {
 import { commandsOf, headerOf } from './batch.ts';
 import { ELECTION_TICKS } from './clock.ts';
 import { RaftNodeError } from './errors.ts';
-import { Ledger } from './ledger.ts';
 import { fromConfChange } from './membership.ts';
 import type { ClusterSettings, Settings } from './options.ts';
 import type { Recovered } from './storage.ts';
+import { SystemState } from './system-state.ts';
 
 const MIB = 1024 * 1024;
 
-/** The ledger as of the snapshot, or of the empty log. */
-export function initialLedger({ founders }: ClusterSettings, { snapshot }: Recovered): Ledger {
-  return snapshot === null ? Ledger.founded(founders) : Ledger.decode(snapshot.data).ledger;
+/** The system state as of the snapshot, or of the empty log. */
+export function initialSystemState({ founders }: ClusterSettings, { snapshot }: Recovered): SystemState {
+  return snapshot === null ? SystemState.founded(founders) : SystemState.decode(snapshot.data).system;
 }
 
 /**
  * Walks the log after the snapshot without a machine, whether it is committed or not. After each step, the
- * members and the count of commands in `ledger` include that entry.
+ * members and the count of commands in `system` include that entry.
  */
 export function* replay(
-  ledger: Ledger,
+  system: SystemState,
   { log, snapshot }: Recovered,
 ): Generator<{ entry: Entry; hasCommands: boolean }> {
   for (let next = (snapshot?.meta.index ?? 0) + 1; next <= log.lastIndex();) {
     for (const entry of log.entries(next, log.lastIndex() + 1, MIB)) {
       const header = headerOf(entry);
-      const hasCommands = header !== null && ledger.admit(header);
-      if (hasCommands) ledger.commandIndex += commandsOf(entry).length;
-      if (entry.type === EntryType.confChange) ledger.change(fromConfChange(decodeConfChange(entry.data)));
+      const hasCommands = header !== null && system.admit(header);
+      if (hasCommands) system.commandIndex += commandsOf(entry).length;
+      if (entry.type === EntryType.confChange) system.change(fromConfChange(decodeConfChange(entry.data)));
       next += 1;
       yield { entry, hasCommands };
     }
@@ -72,11 +72,11 @@ export async function storedIndexOf(settings: Settings, recovered: Recovered): P
   if (!Number.isSafeInteger(stored) || stored < 0) {
     throw new TypeError(`appliedIndex() must return a whole number, or 0 at first, but returned ${stored}`);
   }
-  const ledger = initialLedger(settings, recovered);
-  for (const _ of replay(ledger, recovered)) if (ledger.commandIndex >= stored) break;
-  if (stored <= ledger.commandIndex) return stored;
+  const system = initialSystemState(settings, recovered);
+  for (const _ of replay(system, recovered)) if (system.commandIndex >= stored) break;
+  if (stored <= system.commandIndex) return stored;
   throw new Error(
-    `the machine has applied ${stored} commands, but this node's log has only ${ledger.commandIndex}: ` +
+    `the machine has applied ${stored} commands, but this node's log has only ${system.commandIndex}: ` +
       'they do not belong together',
   );
 }
@@ -89,7 +89,7 @@ export function createRaft(
 ): RawNode {
   const { log, snapshot } = recovered;
   const hardState = recovered.hardState ?? { term: 0, vote: NONE, commit: 0 };
-  const { conf } = initialLedger(settings, recovered).membership;
+  const { conf } = initialSystemState(settings, recovered).membership;
   return new RawNode({
     id: settings.id,
     random: (bound: number) => settings.env.random(bound),

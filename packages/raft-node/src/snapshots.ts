@@ -4,11 +4,11 @@ import { buffer } from 'node:stream/consumers';
 import type { Snapshot, SnapshotMeta } from '@quorate/raft';
 import { type Clock, ELECTION_TICKS } from './clock.ts';
 import { messageOf, RaftNodeError } from './errors.ts';
-import type { Ledger } from './ledger.ts';
 import { Frozen, type Position, type SnapshotContent } from './machine.ts';
 import type { Settings } from './options.ts';
 import { Problem } from './problem.ts';
 import type { Recovered } from './storage.ts';
+import type { SystemState } from './system-state.ts';
 
 /** Storage and transport get a machine's content in chunks of at most this size. */
 const CHUNK_BYTES = 256 * 1024;
@@ -71,13 +71,13 @@ export class Snapshots {
   /**
    * Stores the machine's state, and cuts the log behind the previous snapshot. The entries between the two
    * stay for followers that are a little behind. It rejects only if the log has failed.
-   * @param onRead says that the machine and the ledger may change again
+   * @param onRead says that the machine and the system state may change again
    */
-  async take(meta: SnapshotMeta, ledger: Ledger, onRead: () => void): Promise<void> {
+  async take(meta: SnapshotMeta, system: SystemState, onRead: () => void): Promise<void> {
     this.isTaking = true;
     this.#dueAt = null;
     this.appliedBytes = 0;
-    const snapshot = await this.#write(meta, ledger, onRead).catch((error: unknown) => this.#onFailed(error));
+    const snapshot = await this.#write(meta, system, onRead).catch((error: unknown) => this.#onFailed(error));
     if (snapshot !== null) {
       this.failure = null;
       this.problem.set(null);
@@ -112,12 +112,12 @@ export class Snapshots {
     });
   }
 
-  async #write(meta: SnapshotMeta, ledger: Ledger, onRead: () => void): Promise<Snapshot> {
+  async #write(meta: SnapshotMeta, system: SystemState, onRead: () => void): Promise<Snapshot> {
     const { machine, storage } = this.#host.settings;
-    const given = await machine.snapshot(ledger.position);
+    const given = await machine.snapshot(system.position);
     const content = given instanceof Frozen ? given.content : given;
     const isStream = !(content instanceof Uint8Array);
-    const snapshot = { meta, data: ledger.encode(isStream) };
+    const snapshot = { meta, data: system.encode(isStream) };
     if (given instanceof Frozen) onRead();
     // A stream may fail before the storage begins to read it, and the storage may fail before that too.
     const stream = content instanceof Readable ? content.on('error', () => {}) : null;

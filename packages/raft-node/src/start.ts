@@ -1,8 +1,8 @@
+import { Driver } from './driver.ts';
 import type { Codec, SnapshotContent } from './machine.ts';
 import { type AnyOptions, type RaftNodeOptions, settingsOf } from './options.ts';
 import { RaftNode } from './raft-node.ts';
 import { checkInheritedLog, checkNotDiverged, storedIndexOf } from './recovery.ts';
-import { Replica } from './replica.ts';
 
 /**
  * Starts a node, and resolves once its machine has what the node knew to be committed. It does not wait for a
@@ -18,15 +18,15 @@ export function startRaftNode<Command, Result, Content extends SnapshotContent>(
 export async function startRaftNode(options: object): Promise<RaftNode<unknown, unknown>> {
   const settings = settingsOf(options as AnyOptions);
   const recovered = await settings.storage.open(settings.identity);
-  let replica: Replica;
+  let driver: Driver;
   try {
     checkNotDiverged(settings, recovered);
     checkInheritedLog(settings, recovered);
-    replica = new Replica(settings, recovered, await storedIndexOf(settings, recovered));
+    driver = new Driver(settings, recovered, await storedIndexOf(settings, recovered));
   } catch (error) {
     await settings.storage.close();
     throw error;
   }
-  await replica.start();
-  return new RaftNode(replica);
+  await driver.start();
+  return new RaftNode(driver);
 }

@@ -1,7 +1,7 @@
 /** What a node tells its operator. `metrics.ts` gives the same to Prometheus. */
 import { NONE, type NodeId, type Role } from '@quorate/raft';
+import type { Driver } from './driver.ts';
 import type { Member } from './membership.ts';
-import type { Replica } from './replica.ts';
 
 /** The log counts *entries*, each of which holds many commands or none. */
 export interface LogStatus {
@@ -46,8 +46,8 @@ export interface RaftNodeStatus {
   readonly problems: readonly string[];
 }
 
-export function statusOf(replica: Replica): RaftNodeStatus {
-  const { settings, raft, signal, applier, reports, backlog, snapshots } = replica;
+export function statusOf(driver: Driver): RaftNodeStatus {
+  const { settings, raft, signal, applier, reports, backlog, snapshots } = driver;
   const { hardState, lastIndex, progress } = raft.status();
   const others = signal.aborted ? [] : progress.filter(({ id }) => id !== settings.id);
   return {
@@ -55,9 +55,9 @@ export function statusOf(replica: Replica): RaftNodeStatus {
     role: signal.aborted ? 'stopped' : raft.role,
     leader: signal.aborted || raft.leader === NONE ? null : raft.leader,
     term: raft.term,
-    appliedIndex: applier.ledger.commandIndex,
-    version: applier.ledger.machineVersion,
-    members: replica.membership().members,
+    appliedIndex: applier.system.commandIndex,
+    version: applier.system.machineVersion,
+    members: driver.membership().members,
     log: {
       commitIndex: hardState.commit,
       appliedIndex: applier.applied.index,
@@ -75,17 +75,17 @@ export function statusOf(replica: Replica): RaftNodeStatus {
         version: report?.version ?? null,
       };
     }),
-    canStop: signal.aborted || canStop(replica),
-    problems: replica.problems,
+    canStop: signal.aborted || canStop(driver),
+    problems: driver.problems,
   };
 }
 
-function canStop(replica: Replica): boolean {
-  const membership = replica.membership();
-  if (membership.get(replica.settings.id)?.role !== 'voter') return true;
-  const upToDate = replica.others().filter(({ id, role }) => {
-    const report = replica.reports.freshOf(id);
-    return role === 'voter' && report?.takesEntries && report.commitIndex >= replica.earlierCommitIndex;
+function canStop(driver: Driver): boolean {
+  const membership = driver.membership();
+  if (membership.get(driver.settings.id)?.role !== 'voter') return true;
+  const upToDate = driver.others().filter(({ id, role }) => {
+    const report = driver.reports.freshOf(id);
+    return role === 'voter' && report?.takesEntries && report.commitIndex >= driver.earlierCommitIndex;
   });
   return upToDate.length >= membership.quorum;
 }

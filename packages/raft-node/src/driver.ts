@@ -28,7 +28,7 @@ import { Outbox } from './outbox.ts';
 import { Peers, type PeersHost } from './peers.ts';
 import { Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
-import { createRaft, initialLedger } from './recovery.ts';
+import { createRaft, initialSystemState } from './recovery.ts';
 import { type Report, Reports } from './reports.ts';
 import { Snapshots, type SnapshotsHost } from './snapshots.ts';
 import type { Recovered } from './storage.ts';
@@ -47,7 +47,7 @@ export interface RaftNodeEvents {
   stop: [reason: RaftNodeError];
 }
 
-export class Replica implements ApplierHost, DutiesHost, PeersHost, SnapshotsHost {
+export class Driver implements ApplierHost, DutiesHost, PeersHost, SnapshotsHost {
   readonly settings: Settings;
   readonly raft: RawNode;
   readonly loop: ReadyLoop;
@@ -97,7 +97,7 @@ export class Replica implements ApplierHost, DutiesHost, PeersHost, SnapshotsHos
     this.digests = new Digests(settings, this.reports, (description: string) => this.warn(description));
     this.raft = createRaft(settings, recovered, () => this.snapshots.newest);
     this.peers = new Peers(settings, this);
-    this.applier = new Applier(this, initialLedger(settings, recovered), storedIndex);
+    this.applier = new Applier(this, initialSystemState(settings, recovered), storedIndex);
     this.loop = new ReadyLoop(this.raft, {
       defer: (round: () => void) => env.defer(round),
       send: (message: Message) => this.#outbox.add(message),
@@ -163,7 +163,7 @@ export class Replica implements ApplierHost, DutiesHost, PeersHost, SnapshotsHos
   }
 
   membership(): Membership {
-    return this.applier.ledger.membership;
+    return this.applier.system.membership;
   }
 
   /** The members except this node. */

@@ -25,7 +25,7 @@ interface Stored {
 /** A release that knows no versions of machines reads only the first format, and so refuses the second. */
 const Format = { plain: 1, versioned: 2 } as const;
 
-export class Ledger {
+export class SystemState {
   membership: Membership;
   /** The index of the last command, as the machine sees it. */
   commandIndex = 0;
@@ -37,19 +37,21 @@ export class Ledger {
     this.membership = new Membership(records);
   }
 
-  static founded(founders: readonly Peer[]): Ledger {
-    return new Ledger(founders.map(({ id, address }) => ({ id, address, role: 'voter' })));
+  static founded(founders: readonly Peer[]): SystemState {
+    return new SystemState(founders.map(({ id, address }) => ({ id, address, role: 'voter' })));
   }
 
-  static decode(data: Uint8Array): { ledger: Ledger; isStream: boolean } {
+  static decode(data: Uint8Array): { system: SystemState; isStream: boolean } {
     const stored = JSON.parse(Buffer.from(data).toString()) as Stored;
     const { version, commandIndex, machineVersion = 0, isStream, members } = stored;
     if (version > Format.versioned) throw new Error('the snapshot was written by a newer release');
-    const ledger = new Ledger(members.map(({ id, address, role }) => ({ id: BigInt(id), address, role })));
-    ledger.commandIndex = commandIndex;
-    ledger.machineVersion = machineVersion;
-    for (const { id, session } of members) if (session) ledger.#sessions.set(BigInt(id), session);
-    return { ledger, isStream };
+    const system = new SystemState(
+      members.map(({ id, address, role }) => ({ id: BigInt(id), address, role })),
+    );
+    system.commandIndex = commandIndex;
+    system.machineVersion = machineVersion;
+    for (const { id, session } of members) if (session) system.#sessions.set(BigInt(id), session);
+    return { system, isStream };
   }
 
   get position(): Position {
