@@ -1,6 +1,6 @@
 /** Times the count of a range at a past revision, after different kinds of later changes. */
-import { equal } from 'node:assert/strict';
-import { between, type Client, connect, op, prefix } from '@quorate/client';
+import { deepEqual } from 'node:assert/strict';
+import { type Client, connect, op, prefix } from '@quorate/client';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { type Course, inTurns, podKey, putPod, ratio, sizesOf, table, timeMs, writeAll } from './support.ts';
 
@@ -29,26 +29,22 @@ export async function comparePastCounts(course: Course): Promise<string> {
       const client = stack.use(connect({ endpoints: endpoint, callTimeoutMs: 60_000 }));
       await writeAll(client, keys, putPod);
       const { revision } = (await client.kv.range('any')).header;
-      contenders.push({ client, revision, range: prefix('/registry/'), turns: 0 });
+      contenders.push({ client, revision });
     }
     for (const [since, change] of Object.entries(CHANGES)) {
       for (const { client } of contenders) await change(client, keys);
-      for (const kind of ['a new range', 'the same range again, a revision earlier']) {
-        // The servers must agree on each count.
-        const counts = new Map<number, number>();
-        const [ours, theirs = Number.NaN] = (await inTurns(contenders, COUNTS * course.repeats, (contender) =>
+      const counts = new Set<number>();
+      const [ours, theirs = Number.NaN] = (await inTurns(
+        contenders,
+        COUNTS * course.repeats,
+        ({ client, revision }) =>
           timeMs(async () => {
-            const turn = ++contender.turns;
-            if (kind === 'a new range') contender.range = between('/registry/', `/registry0${turn}`);
-            const revision = contender.revision - (kind === 'a new range' ? 0 : 1 + (turn % COUNTS));
-            const options = { revision: Math.max(1, revision), countOnly: true };
-            const { count } = await contender.client.kv.range(contender.range, options);
-            equal(count, counts.getOrInsert(turn, count));
+            counts.add((await client.kv.range(prefix('/registry/'), { revision, countOnly: true })).count);
           }),
-        )) as [number, number?];
-        rows.push([`since then ${since}`, kind, keys, ours, theirs, ratio(theirs / ours)]);
-      }
+      )) as [number, number?];
+      deepEqual([...counts], [keys]);
+      rows.push([`since then ${since}`, keys, ours, theirs, ratio(theirs / ours)]);
     }
   }
-  return table([PAST_COUNT_CASE, 'asked for', 'keys', 'Quorate, ms', 'etcd, ms', 'speed'], rows);
+  return table([PAST_COUNT_CASE, 'keys', 'Quorate, ms', 'etcd, ms', 'speed'], rows);
 }

@@ -13,7 +13,7 @@
 import type { BackendReader, BackendTransaction, TableName } from '../backend/backend.ts';
 import { commonPrefixLength, compareBytes, concat, copyBytes, EMPTY, latin1 } from '../bytes.ts';
 import type { RowVisitor } from '../callbacks.ts';
-import { putRow, type Row, removeRow } from '../collections/sorted-rows.ts';
+import { getRow as findRow, putRow, type Row, removeRow } from '../collections/sorted-rows.ts';
 import { readVarint, varintBytes, varintEnd, writeVarint } from '../format/varint.ts';
 import { openMetaRow, sealMetaRow } from './meta-row.ts';
 
@@ -65,20 +65,6 @@ function writeBucket(items: readonly Row[]): Uint8Array {
     at += value.length;
   }
   return bytes;
-}
-
-/** Looks up one item without decoding the whole bucket. */
-function findInBucket(bytes: Uint8Array, suffix: Uint8Array): Uint8Array | undefined {
-  for (let at = 0; at < bytes.length;) {
-    const suffixBytes = readVarint(bytes, at);
-    const start = varintEnd;
-    const valueBytes = readVarint(bytes, start + suffixBytes);
-    at = varintEnd + valueBytes;
-    const order = compareBytes(bytes.subarray(start, start + suffixBytes), suffix);
-    if (order === 0) return bytes.subarray(varintEnd, at);
-    if (order > 0) return undefined;
-  }
-  return undefined;
 }
 
 /** A decoded bucket. The keys of its rows are the suffixes. */
@@ -138,7 +124,7 @@ export class KeyTable {
     const physical = this.tableKey(key);
     const bytes = getRow(reader, this.name, physical);
     if (bytes !== undefined)
-      return isLongKey(key) ? findInBucket(bytes, key.subarray(MAX_SHORT_KEY_BYTES)) : bytes;
+      return isLongKey(key) ? findRow(readBucket(bytes), key.subarray(MAX_SHORT_KEY_BYTES)) : bytes;
     // A search that a damaged key has misled ends next to that key.
     const check: RowVisitor = (neighbour, stored) => {
       openMetaRow(reader, neighbour, stored);

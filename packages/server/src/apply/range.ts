@@ -26,7 +26,6 @@ import {
 } from '@quorate/proto';
 import type { RangeOperation } from './kv-types.ts';
 import type { RangeOutcome } from './results.ts';
-import { sortByValue } from './sort-by-value.ts';
 
 /** A page is sent as it is. Other records, and those of some txns, are copied into the response. */
 export const COPIES_OF_RECORDS = 2;
@@ -148,9 +147,12 @@ export function isSorted({ sortTarget, sortOrder }: RangeOperation): boolean {
 function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): Steps<KeyRecord[]> {
   if (request.sortTarget === SortTarget.KEY) return records.toReversed();
   const rank = rankOf(request);
-  if (typeof rank !== 'function')
-    return yield* sortByValue(records, request.sortOrder === SortOrder.DESCEND ? -1 : 1);
-  return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
+  if (typeof rank === 'function') return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
+  const sign = request.sortOrder === SortOrder.DESCEND ? -1 : 1;
+  // A record decodes its value anew each time.
+  const rows = yield* inBatches(records, (batch) => batch.map((record) => ({ record, value: record.value })));
+  const sorted = yield* sortInSteps(rows, (a, b) => sign * Buffer.compare(a.value, b.value));
+  return sorted.map(({ record }) => record);
 }
 
 /** The store finds the last keys without visiting the others. */

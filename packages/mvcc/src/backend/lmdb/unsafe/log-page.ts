@@ -1,6 +1,7 @@
 /** A page of the B+tree of `log` in the file's map (`pages.ts`). Its keys are revisions. */
 import { EMPTY } from '../../../bytes.ts';
 import { joinWords, REVISION_KEY_BYTES } from '../../../format/revision.ts';
+import { prefetchBytes } from '../../../prefetch.ts';
 import {
   BRANCH,
   EXTENT_BYTES,
@@ -58,6 +59,11 @@ export class LogPage {
       this.count > 0 &&
       HEADER_BYTES + 2 * this.count <= PAGE_BYTES;
     if (!isSound) throw this.#damaged(number);
+  }
+
+  /** Nodes lie in falling order, which the processor does not foresee (`prefetch.ts`). */
+  prefetchNodes(): void {
+    prefetchBytes(this.bytes, this.start, this.start + PAGE_BYTES);
   }
 
   /**

@@ -86,6 +86,7 @@ export class LogTree implements MappedLog {
     const walk = (number: number, depth: number, isFirst: boolean): boolean => {
       const page = new LogPage(this.#damaged);
       this.#open(page, number, depth);
+      if (page.isLeaf) page.prefetchNodes();
       page.checkCount();
       let first = isFirst ? page.floor(main, sub) : 0;
       if (isFirst && page.isLeaf && page.compare(page.node(first), main, sub) < 0) first++;
