@@ -51,9 +51,9 @@ function filledBackend() {
 test('nothing keeps a closed file in memory', async () => {
   const { directory, destroy } = withDirectory();
   const openAndClose = async () => {
-    const { root, tables, log } = openFile(join(directory, 'once.mdb'), { mapSizeBytes });
+    const { root, tables } = openFile(join(directory, 'once.mdb'), { mapSizeBytes });
     await root.close();
-    return [root, log, ...Object.values(tables)].map((table) => new WeakRef(table));
+    return [root, ...Object.values(tables)].map((table) => new WeakRef(table));
   };
   const tables = await openAndClose();
   destroy();
