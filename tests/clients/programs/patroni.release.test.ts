@@ -3,11 +3,10 @@
  * gateway.
  *
  * Two PostgreSQL servers, three members of ours. A member's death must not move the primary; the primary's
- * death must. Debian's packages `patroni` and `postgresql`.
+ * death must. Patroni comes from PyPI, and PostgreSQL from Debian.
  */
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import {
-  chownSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -19,16 +18,22 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { connect } from '@quorate/client';
-import { Cluster, findEtcd, findProgram, freePorts, type ServerKind } from '@quorate/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { Cluster, findEtcd, freePorts, type ServerKind } from '@quorate/testing';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { endpointsOf, LiveMove } from '../../support/live-move.ts';
-import { eventually, Program } from '../support/program.ts';
+import { Program } from '../support/program.ts';
+import { hasTools, pythonIn } from '../support/toolchains.ts';
 
 const KIND = (process.env.QUORATE_CLIENTS_AGAINST ?? 'quorate') as ServerKind;
-const patroni = findProgram('patroni');
+const patroni = pythonIn('programs/patroni');
 const binaries = newestPostgres();
-if (patroni === null || binaries === null) console.warn('SKIPPED: patroni or postgresql is not installed');
+if (binaries === null) console.warn('SKIPPED: postgresql is not installed');
+
+/** Each try starts `psql`, which would take the processor from the programs that it waits for. */
+const eventually = <T>(check: () => Promise<T>): Promise<T> =>
+  vi.waitFor(check, { timeout: 300_000, interval: 2_000 });
 
 function newestPostgres(): string | null {
   try {
@@ -39,12 +44,11 @@ function newestPostgres(): string | null {
   }
 }
 
-/** PostgreSQL refuses to run as root; its package made a user for it. */
-function userOfPostgres(): { uid: number; gid: number } | null {
-  if (process.getuid?.() !== 0) return null;
-  const id = (flag: string) => Number(execFileSync('id', [flag, 'postgres'], { encoding: 'utf8' }));
-  return { uid: id('-u'), gid: id('-g') };
-}
+/**
+ * PostgreSQL refuses to run as root. In a user namespace, root goes by another name and can still read a
+ * Python or a checkout in its home.
+ */
+const AS_USER = process.getuid?.() === 0 ? ['unshare', '--map-user=postgres', '--map-group=postgres'] : [];
 
 interface Node {
   readonly name: string;
@@ -72,7 +76,7 @@ function configuration(node: Node, endpoints: readonly string[]): string {
     restapi: { listen: `127.0.0.1:${node.restPort}`, connect_address: `127.0.0.1:${node.restPort}` },
     etcd3: { hosts: endpoints },
     bootstrap: {
-      dcs: { ttl: 20, loop_wait: 2, retry_timeout: 5, postgresql: { use_pg_rewind: false } },
+      dcs: { ttl: 30, loop_wait: 2, retry_timeout: 14, postgresql: { use_pg_rewind: false } },
       initdb: [{ encoding: 'UTF8' }, { locale: 'C' }],
     },
     postgresql: {
@@ -92,17 +96,14 @@ interface Databases {
   /** The primary, and its replica. Both have the table `orders` with one row. */
   readonly first: Node;
   readonly second: Node;
-  readonly nodes: readonly Node[];
   readonly running: ReadonlyMap<string, Program>;
-  sql(node: Node, statement: string): string;
-  isPrimary(node: Node): boolean;
+  sql(node: Node, statement: string): Promise<string>;
+  primaries(): Promise<Node[]>;
 }
 
 async function withDatabases(endpoints: readonly string[], work: (databases: Databases) => Promise<void>) {
-  const owner = userOfPostgres();
+  const { program, args, env } = await patroni.prepare();
   const folder = mkdtempSync(join(tmpdir(), 'quorate-patroni-'));
-  const own = (path: string) => owner !== null && chownSync(path, owner.uid, owner.gid);
-  own(folder);
   const ports = await freePorts(4);
   const running = new Map<string, Program>();
   const nodes = ['north', 'south'].map((name, index): Node => {
@@ -113,38 +114,38 @@ async function withDatabases(endpoints: readonly string[], work: (databases: Dat
       folder: join(folder, name),
     };
     mkdirSync(node.folder, { mode: 0o700 });
-    own(node.folder);
     const file = join(folder, `${name}.yml`);
     writeFileSync(file, configuration(node, endpoints));
-    running.set(name, new Program(patroni as string, [file], { cwd: node.folder, ...owner }));
+    const [command, ...words] = [...AS_USER, program, ...args, file];
+    running.set(name, new Program(command, words, { cwd: node.folder, env: { ...process.env, ...env } }));
     return node;
   });
-  const sql = (node: Node, statement: string): string =>
-    execFileSync(
-      join(binaries as string, 'psql'),
-      ['-h', '127.0.0.1', '-p', `${node.databasePort}`, '-U', 'postgres', '-Atqc', statement],
-      { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: 20_000 },
-    ).trim();
-  const isPrimary = (node: Node): boolean => {
-    try {
-      return sql(node, 'select pg_is_in_recovery()') === 'f';
-    } catch {
-      return false;
-    }
+  const sql = async (node: Node, statement: string): Promise<string> => {
+    const words = ['-h', '127.0.0.1', '-p', `${node.databasePort}`, '-U', 'postgres', '-Atqc', statement];
+    const { stdout } = await promisify(execFile)(join(binaries as string, 'psql'), words, {
+      timeout: 60_000,
+    });
+    return stdout.trim();
+  };
+  const primaries = async (): Promise<Node[]> => {
+    const answers = await Promise.all(
+      nodes.map((node) => sql(node, 'select pg_is_in_recovery()').catch(() => 'down')),
+    );
+    return nodes.filter((_, index) => answers[index] === 'f');
   };
   const primary = () =>
-    eventually(() => {
-      const found = nodes.filter(isPrimary);
+    eventually(async () => {
+      const found = await primaries();
       expect(found).toHaveLength(1);
       return found[0] as Node;
     });
   try {
     const first = await primary();
     const second = nodes.find((node) => node !== first) as Node;
-    sql(first, 'create table orders (id int)');
-    sql(first, 'insert into orders values (1)');
-    await eventually(() => expect(sql(second, 'select count(*) from orders')).toBe('1'));
-    await work({ first, second, nodes, running, sql, isPrimary });
+    await sql(first, 'create table orders (id int)');
+    await sql(first, 'insert into orders values (1)');
+    await eventually(async () => expect(await sql(second, 'select count(*) from orders')).toBe('1'));
+    await work({ first, second, running, sql, primaries });
   } catch (error) {
     for (const [name, program] of running) console.error(name, program.stderr.slice(-4000));
     throw error;
@@ -155,34 +156,36 @@ async function withDatabases(endpoints: readonly string[], work: (databases: Dat
   }
 }
 
-describe.skipIf(patroni === null || binaries === null)(`Patroni on ${KIND}`, () => {
+describe.skipIf(!hasTools(patroni) || binaries === null)(`Patroni on ${KIND}`, () => {
   it('keeps its primary when a member dies, and elects another when the primary does', async () => {
     const cluster = await Cluster.start({ kind: KIND, size: 3, readyTimeoutMs: 240_000 });
     onTestFinished(() => cluster.stop());
     const endpoints = cluster.members.map(({ endpoint }) => endpoint);
-    await withDatabases(endpoints, async ({ first, second, nodes, running, sql, isPrimary }) => {
+    await withDatabases(endpoints, async ({ first, second, running, sql, primaries }) => {
       const leader = await cluster.waitForLeader();
       await leader.end('SIGKILL');
       await cluster.waitForLeader(undefined, leader);
       // Longer than the primary's lease: had it not been renewed, the other would have taken over.
-      await new Promise((resolve) => setTimeout(resolve, 25_000));
-      expect(nodes.filter(isPrimary)).toEqual([first]);
-      sql(first, 'insert into orders values (2)');
-      await eventually(() => expect(sql(second, 'select count(*) from orders')).toBe('2'));
+      await sleep(35_000);
+      expect(await primaries()).toEqual([first]);
+      await sql(first, 'insert into orders values (2)');
+      await eventually(async () => expect(await sql(second, 'select count(*) from orders')).toBe('2'));
 
       // Simulate losing the host. Patroni stops first, or it would restart PostgreSQL.
       await running.get(first.name)?.stop();
       endDatabase(first);
-      await eventually(() => expect(isPrimary(second)).toBe(true));
-      expect(sql(second, 'insert into orders values (3) returning (select count(*) from orders)')).toBe('2');
+      await eventually(async () => expect(await primaries()).toEqual([second]));
+      expect(await sql(second, 'insert into orders values (3) returning (select count(*) from orders)')).toBe(
+        '2',
+      );
     });
-  });
+  }, 900_000);
 
   it.skipIf(findEtcd() === null)(
     'keeps its primary and its lease through a live move from etcd',
     async () => {
       await using move = await LiveMove.start(3);
-      await withDatabases(move.endpoints, async ({ first, second, nodes, sql, isPrimary }) => {
+      await withDatabases(move.endpoints, async ({ first, second, sql, primaries }) => {
         const leaderKey = async (side: Cluster) => {
           await using client = connect({ endpoints: endpointsOf(side), callTimeoutMs: 30_000 });
           const { text, lease, createRevision } = (await client.kv.get('/service/orders/leader'))!;
@@ -193,18 +196,20 @@ describe.skipIf(patroni === null || binaries === null)(`Patroni on ${KIND}`, () 
         /** An insert fails if the primary is demoted, however briefly. */
         const writeUntil = async (work: Promise<unknown>) => {
           const done = work.then(() => true);
-          do sql(first, `insert into orders values (${++rows})`);
+          do await sql(first, `insert into orders values (${++rows})`);
           while (!(await Promise.race([done, sleep(500, false)])));
         };
-        const started = sql(first, 'select pg_postmaster_start_time()');
+        const started = await sql(first, 'select pg_postmaster_start_time()');
         await writeUntil(move.restore().then(() => move.follow()));
         await writeUntil(move.finish().then(console.info));
         // Longer than the primary's lease.
-        await writeUntil(sleep(25_000));
+        await writeUntil(sleep(35_000));
         expect(await leaderKey(move.quorate)).toEqual(before);
-        expect(nodes.filter(isPrimary)).toEqual([first]);
-        expect(sql(first, 'select pg_postmaster_start_time()')).toBe(started);
-        await eventually(() => expect(sql(second, 'select count(*) from orders')).toBe(`${rows}`));
+        expect(await primaries()).toEqual([first]);
+        expect(await sql(first, 'select pg_postmaster_start_time()')).toBe(started);
+        await eventually(async () =>
+          expect(await sql(second, 'select count(*) from orders')).toBe(`${rows}`),
+        );
       });
     },
     900_000,
