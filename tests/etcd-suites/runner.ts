@@ -12,9 +12,9 @@ import { type Job, type Programs, type Run, runInSandbox, UNSHARE } from './sand
 import type { Suite } from './suites.ts';
 import { judge, type Verdict } from './verdict.ts';
 
-const SILENCE_MS = 120_000;
+const TIME_LIMIT_SEC = 900;
 /** Many of the expected failures wait forever for a line of etcd's log. */
-const EXPECTED_SILENCE_MS = 20_000;
+const EXPECTED_TIME_LIMIT_SEC = 45;
 
 /** @returns what this machine lacks to run the suites, or null */
 export function missingRequirement(): string | null {
@@ -45,7 +45,7 @@ export function nameOf(job: Job): string {
   return `${job.package}:${job.test}`;
 }
 
-/** The results in a folder: for each test its output, and beside that how its process ended. */
+/** The results in a folder: for each test its output, and beside that whether it reached us. */
 export class Results {
   readonly #folder: string;
 
@@ -70,8 +70,8 @@ export class Results {
 
   async run(programs: Programs, job: Job): Promise<Verdict> {
     const listed = listedIn(job.package);
-    const silenceMs = listed.includes(job.test) ? EXPECTED_SILENCE_MS : SILENCE_MS;
-    const { output, ...ending } = await runInSandbox(programs, job, silenceMs, join(this.#folder, 'reports'));
+    const limitSec = listed.includes(job.test) ? EXPECTED_TIME_LIMIT_SEC : TIME_LIMIT_SEC;
+    const { output, ...ending } = await runInSandbox(programs, job, limitSec, join(this.#folder, 'reports'));
     const log = this.logOf(job);
     mkdirSync(dirname(log), { recursive: true });
     writeFileSync(log, output);

@@ -27,7 +27,12 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'robustness',
     packages: ['robustness'],
-    adapters: { 'failpoints.go': 'framework/e2e', 'persisted.go': 'robustness/report' },
+    adapters: {
+      'failpoints.go': 'framework/e2e',
+      'persisted.go': 'robustness/report',
+      'pace_test.go': 'robustness',
+      'traffic.go': 'robustness/traffic',
+    },
     split: {
       TestRobustnessExploratory: TRAFFIC.flatMap((name) => [1, 3].map((n) => `${name}/ClusterOfSize${n}`)),
       TestRobustnessRegression: ISSUES.map((issue) => `Issue${issue}`),

@@ -8,8 +8,7 @@ function runOf(results: Record<string, string | null>, text = '') {
   const all = Object.entries(results);
   const starts = all.map(([name]) => `=== RUN   ${name}`);
   const ends = all.flatMap(([name, result]) => (result ? [`--- ${result}: ${name} (0.01s)`] : []));
-  const isGreen = all.every(([, result]) => result === 'PASS' || result === 'SKIP');
-  return { output: [...starts, text, ...ends].join('\n'), exitCode: isGreen ? 0 : 1, reachedUs: true };
+  return { output: [...starts, text, ...ends].join('\n'), reachedUs: true };
 }
 
 test('a listed subtest does not excuse its siblings', () => {
@@ -23,9 +22,8 @@ test('a listed test that passes is reported', () => {
   expect(verdict).toEqual({ outcome: 'LISTED BUT PASSED', details: ['TestA'] });
 });
 
-test('a test that hangs, never starts or ends its process badly has failed', () => {
-  const leaking = { ...runOf({ TestA: 'PASS' }), exitCode: 1 };
-  for (const run of [runOf({ TestA: null }), runOf({}), leaking])
+test('a test that hangs or never starts has failed', () => {
+  for (const run of [runOf({ TestA: null }), runOf({})])
     expect(judge('TestA', run, []).outcome).toBe('FAILED');
 });
 

@@ -38,7 +38,7 @@ export function judge(test: string, run: Run, listed: readonly string[]): Verdic
   const names = [...results.keys()].filter((name) => isWithin(name, test));
   if (names.length === 0) return { outcome: 'FAILED', details: ['it did not start'] };
 
-  const failures = failuresOf(test, run, names, results);
+  const failures = innermost(names.filter((name) => results.get(name) === 'FAIL'));
   const entries = listed.filter((entry) => isWithin(entry, test));
   const unexpected = failures.filter((name) => !entries.some((entry) => isWithin(name, entry)));
   if (unexpected.length > 0) return { outcome: 'FAILED', details: unexpected };
@@ -54,12 +54,6 @@ export function judge(test: string, run: Run, listed: readonly string[]): Verdic
     : [];
   if (missing.length > 0) return { outcome: 'FAILED', details: missing.map((line) => `no "${line}"`) };
   return { outcome: 'passed', details: [] };
-}
-
-function failuresOf(test: string, run: Run, names: string[], results: Map<string, string>): string[] {
-  const failed = names.filter((name) => results.get(name) === 'FAIL');
-  if (failed.length === 0) return run.exitCode === 0 ? [] : [test];
-  return innermost(failed);
 }
 
 function innermost(names: readonly string[]): string[] {

@@ -3,15 +3,19 @@
 //graft:replace "*etcdserver.EtcdServer" "*quorateProcess"
 //graft:replace "mcfg.MemberNumber" "rememberConfig(mcfg).MemberNumber"
 //graft:replace "verify.MustVerifyIfEnabled" "skipFileCheck"
+//graft:replace "transport.NewTimeoutTransport" "patientTransport"
 
 package integration
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/server/v3/verify"
@@ -27,6 +31,11 @@ func rememberConfig(config MemberConfig) MemberConfig {
 
 // The framework would open etcd's database after each stop.
 func skipFileCheck(verify.Config) {}
+
+// The first request for metrics loads their code, which can take a busy machine more than the framework's second.
+func patientTransport(info transport.TLSInfo, _ ...time.Duration) (*http.Transport, error) {
+	return transport.NewTimeoutTransport(info, RequestTimeout, RequestTimeout, RequestTimeout)
+}
 
 func (m *Member) Launch() error {
 	// The framework has opened the member's sockets, and the process takes over those for clients.
@@ -58,6 +67,16 @@ func (m *Member) Launch() error {
 	return err
 }
 
+// A bridge ends at its first failure to connect, and a client may come before the process listens.
+func (d dialer) Dial() (net.Conn, error) {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		connection, err := net.Dial(d.network, d.addr)
+		if err == nil || time.Now().After(deadline) {
+			return connection, err
+		}
+	}
+}
+
 func newSocket() net.Addr {
 	return &net.UnixAddr{Net: "unix", Name: fmt.Sprint("quorate:", atomic.AddInt32(&UniqueCount, 1))}
 }
@@ -66,9 +85,9 @@ func (m *Member) Pause() { setCut(m.ID(), everybody, true) }
 
 func (m *Member) Resume() { setCut(m.ID(), everybody, false) }
 
-func urlOf(address net.Addr, tls *transport.TLSInfo) string {
+func urlOf(address net.Addr, info *transport.TLSInfo) string {
 	scheme := map[string]string{"tcp": "http", "unix": "unix"}[address.Network()]
-	if tls != nil {
+	if info != nil {
 		scheme += "s"
 	}
 	return scheme + "://" + address.String()
@@ -110,20 +129,27 @@ func (m *Member) quorateFlags() []string {
 			flags = append(flags, "--"+name+"="+text)
 		}
 	}
+	if m.ClientTLSInfo != nil && len(m.ClientTLSInfo.CipherSuites) > 0 {
+		var names []string
+		for _, suite := range m.ClientTLSInfo.CipherSuites {
+			names = append(names, tls.CipherSuiteName(suite))
+		}
+		flags = append(flags, "--cipher-suites="+strings.Join(names, ","))
+	}
 	return append(append(flags, tlsFlags("--", m.ClientTLSInfo)...), tlsFlags("--peer-", m.PeerTLSInfo)...)
 }
 
-func tlsFlags(prefix string, tls *transport.TLSInfo) []string {
-	if tls == nil {
+func tlsFlags(prefix string, info *transport.TLSInfo) []string {
+	if info == nil {
 		return nil
 	}
-	flags := []string{fmt.Sprint(prefix, "client-cert-auth=", tls.ClientCertAuth)}
+	flags := []string{fmt.Sprint(prefix, "client-cert-auth=", info.ClientCertAuth)}
 	for name, file := range map[string]string{
-		"cert-file":        tls.CertFile,
-		"key-file":         tls.KeyFile,
-		"client-cert-file": tls.ClientCertFile,
-		"client-key-file":  tls.ClientKeyFile,
-		"trusted-ca-file":  tls.TrustedCAFile,
+		"cert-file":        info.CertFile,
+		"key-file":         info.KeyFile,
+		"client-cert-file": info.ClientCertFile,
+		"client-key-file":  info.ClientKeyFile,
+		"trusted-ca-file":  info.TrustedCAFile,
 	} {
 		if file != "" {
 			flags = append(flags, prefix+name+"="+file)

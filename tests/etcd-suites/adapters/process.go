@@ -95,6 +95,10 @@ func (p *quorateProcess) waitUntilListening(address net.Addr) error {
 		}
 		select {
 		case <-p.stopped:
+			// A removed member ends without an error, whereas etcd starts and then stops.
+			if p.command.ProcessState.Success() {
+				return nil
+			}
 			return errors.New("the member has ended during its start")
 		case <-time.After(20 * time.Millisecond):
 		}
