@@ -1,4 +1,4 @@
-/** The ways to install that the README shows, each into an empty project outside the checkout. */
+/** The ways to install that the docs show, each into an empty project outside the checkout. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -20,6 +20,8 @@ import { spawnBound } from '@quorate/testing/child';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { copyCheckout } from '../support/checkout.ts';
 import { complaints } from '../support/compile.ts';
+import { canIsolate, codeBlocks, runIsolated } from '../support/guide.ts';
+import { publishToLoopback, type Registry } from './registry.ts';
 
 const ROOT = new URL('../..', import.meta.url).pathname;
 const PNPM = join(ROOT, 'node_modules/.bin/pnpm');
@@ -107,7 +109,11 @@ async function expectEverythingWorks(project) {
   try {
     expect(await ctl('ctl', 'put k v')).toBe('OK\n');
     expect(await ctl('quoratectl', 'get k')).toBe('k\nv\n');
+    await ctl('ctl', 'defrag');
+    // These load their code on first use.
     await ctl('ctl', 'user add name:password');
+    const range = await fetch(`${clientUrl}/v3/kv/range`, { method: 'POST', body: '{"key":"aw=="}' });
+    expect(await range.json()).toMatchObject({ count: '1' });
     expect(await (await fetch(`${clientUrl}/metrics`)).text()).toContain('etcd_server_has_leader 1');
     await ctl('ctl', 'snapshot save saved.db');
     await ctl('ctl', 'snapshot restore saved.db --data-dir restored');
@@ -116,6 +122,8 @@ async function expectEverythingWorks(project) {
     server.kill();
     await ended;
   }
+  // Like etcd, the server shuts down gracefully and then exits by the signal it received.
+  expect(server.signalCode).toBe('SIGTERM');
   writeFileSync(join(project, 'program.ts'), PROGRAM);
   expect(await run(project, 'node', 'program.ts')).toBe('blue 2\n');
   expect(complaints(project, ['program.ts'], { typeRoots: [join(ROOT, 'node_modules/@types')] })).toEqual([]);
@@ -152,26 +160,34 @@ console.log((await client.kv.get('color'))?.text);`;
   expect(complaints(project, ['program.ts'], { typeRoots: [join(ROOT, 'node_modules/@types')] })).toEqual([]);
 });
 
-describe('from the git URL', () => {
-  const repository = join(top, 'repository');
-  let commit: string;
-  beforeAll(async () => {
-    mkdirSync(repository);
-    copyCheckout(repository);
-    const git = (line) => run(repository, 'git', ...line.split(' '));
-    for (const line of [
-      'init -q',
-      'add -A',
-      '-c user.name=test -c user.email=test@example.org commit -qm copy',
-    ])
-      await git(line);
-    commit = (await git('rev-parse HEAD')).trim();
-  });
+test('a project with the client alone gets the test cluster from `vendor.mjs`', async () => {
+  const project = emptyProject('tests');
+  const script = `npm install --prefer-offline --no-audit $(node "$0" client)
+    npm install --prefer-offline --no-audit --save-dev $(node "$0" quorate)`;
+  await run(project, 'sh', '-ec', script, join(ROOT, 'scripts/vendor.mjs'));
+  const program = `import { startTestCluster } from 'quorate/testing';
+    import { prefix } from '@quorate/client';
+    await using cluster = await startTestCluster();
+    await cluster.client.kv.put('color', 'blue');
+    console.log(await cluster.client.kv.count(prefix('c')));`;
+  expect(await run(project, 'node', '--input-type=module', '-e', program)).toBe('1\n');
+});
 
+const AUTHOR = '-c user.name=test -c user.email=test@example.org';
+const git = (cwd, line) => run(cwd, 'git', ...line.split(' '));
+const repository = join(top, 'repository');
+beforeAll(async () => {
+  mkdirSync(repository);
+  copyCheckout(repository);
+  for (const line of ['init -q -b main', 'add -A', `${AUTHOR} commit -qm copy`]) await git(repository, line);
+});
+
+describe('from the git URL', () => {
   test('with npm', async () => {
     const project = emptyProject('npm');
     await npmInstall(project, `git+file://${repository}`);
     await expectEverythingWorks(project);
+    const commit = await git(repository, 'rev-parse HEAD');
     for (const name of ['quorate', 'ctl'])
       expect(await run(project, `node_modules/.bin/${name}`, '--version')).toContain(
         `+${commit.slice(0, 8)}\n`,
@@ -189,31 +205,64 @@ describe('from the git URL', () => {
   });
 });
 
-describe('from packed files', () => {
-  const packed = join(top, 'packed');
-  const files = (pattern) =>
-    readdirSync(packed)
-      .filter((name) => pattern.test(name))
-      .map((name) => join(packed, name));
-  beforeAll(() => run(ROOT, 'node', 'scripts/pack.mjs', packed), 300_000);
+describe.skipIf(!canIsolate)('from a registry, after a release', () => {
+  let registry: Registry;
+  beforeAll(async () => {
+    // This is how git is set up on Windows.
+    await git(top, 'clone -q -c core.autocrlf=true repository released');
+    const clone = join(top, 'released');
+    // The smallest set-up brings the tools. New versions would outdate a whole build.
+    await run(clone, 'node', 'scripts/setup.mjs', 'packages/raft');
+    await run(clone, 'node', 'scripts/version.mjs');
+    for (const line of ['add -A', `${AUTHOR} commit -qm release --allow-empty`]) await git(clone, line);
+    await run(clone, 'node', 'scripts/setup.mjs');
+    registry = await publishToLoopback(clone, join(top, 'registry'));
+  }, 1_800_000);
+  afterAll(() => registry?.[Symbol.asyncDispose]());
 
-  test('all of them', async () => {
-    const project = emptyProject('all');
-    await npmInstall(project, ...files(/./));
+  /** Without `--prefer-offline`, because npm may remember another run's packages at the same port. */
+  const install = (project, ...what) => run(project, 'npm', 'install', '--no-audit', '--no-fund', ...what);
+  async function projectWith(name, ...what) {
+    const project = emptyProject(name);
+    writeFileSync(join(project, '.npmrc'), `registry=${registry.url}\n`);
+    await install(project, ...what);
+    return project;
+  }
+
+  test('every package is there', async () => {
+    const names = readdirSync(join(ROOT, 'packages')).map((name) => `@quorate/${name}`);
+    for (const name of ['quorate', ...names]) {
+      const answer = await (await fetch(registry.url + name)).json();
+      expect(answer).toMatchObject({ name, 'dist-tags': { latest: expect.not.stringMatching(/^0\.0\.0$/) } });
+    }
+  });
+
+  test('the client, and beside it `quorate dev`, `ctl` and all the rest', async () => {
+    const project = await projectWith('first-steps', '@quorate/client');
+    await install(project, '--save-dev', 'quorate');
+    await run(project, 'node', join(ROOT, 'tests/install/tour.ts'), '@quorate/client');
+    for (const name of ['quorate', 'ctl'])
+      expect(await run(project, 'npx', name, '--version')).toMatch(/version: \d+\.\d+\.\d+/i);
+    expect(registry.asked).toContain('quorate');
+    expect(registry.asked).not.toContain('ctl');
     await expectEverythingWorks(project);
   });
 
+  test("the README's example of Raft counts on from its last run", async () => {
+    const project = await projectWith('raft', '@quorate/raft-node');
+    const { code } = codeBlocks(join(ROOT, 'README.md')).find(({ code }) => code.includes('startRaftNode('))!;
+    writeFileSync(join(project, 'counter.ts'), code);
+    expect(await runIsolated(`cd '${project}'; node counter.ts; node counter.ts`)).toBe('5\n10\n');
+  });
+
   test('the adapters can be added to a project that has nothing else of ours', async () => {
-    const project = emptyProject('adapters');
-    const printed = await run(project, 'node', join(ROOT, 'scripts/vendor.mjs'), 'adapters');
-    await npmInstall(project, ...printed.trim().split('\n'), 'keyv@6');
+    const project = await projectWith('adapters', '@quorate/adapters', 'keyv@6');
     const program = "console.log(typeof (await import('@quorate/adapters/keyv')).createKeyv)";
     expect(await run(project, 'node', '--input-type=module', '-e', program)).toBe('function\n');
   });
 
   test('the command line needs only the client, and says what its offline commands lack', async () => {
-    const project = emptyProject('ctl');
-    await npmInstall(project, ...files(/^quorate-(ctl|client|procedures|proto|go-compat|runtime)-/));
+    const project = await projectWith('ctl', '@quorate/ctl');
     expect(readdirSync(join(project, 'node_modules/@quorate'))).toEqual([
       'client',
       'ctl',

@@ -2,10 +2,10 @@
  * Every published package as a stranger gets it: packed, unpacked into an empty project beside nothing but
  * the packages that it names, imported through each of its exports, and its types read by the compiler.
  *
- * Dependencies are linked from this workspace, except in the one test that installs with npm. Everything runs
+ * Dependencies are linked from this workspace. Everything runs
  * on the lowest Node that its manifest allows, or on the one that QUORATE_CHECK_NODE names. Needs a build.
  */
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -20,7 +20,7 @@ import { stripTypeScriptTypes } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
-import { freePorts, startQuorate } from '@quorate/testing';
+import { startQuorate } from '@quorate/testing';
 import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { copyCheckout } from '../support/checkout.ts';
@@ -74,17 +74,15 @@ const run = (name: string, ...words: string[]): string =>
 
 beforeAll(() => {
   writeFileSync(join(project, 'package.json'), '{"type":"module","private":true}');
+  const destination = join(project, 'tarballs');
+  execFileSync(process.execPath, [join(ROOT, 'scripts/pack.mjs'), destination], {
+    env: { ...process.env, QUORATE_REPOSITORY: 'https://name:token@example.org/team/quorate.git' },
+    stdio: 'pipe',
+  });
   for (const folder of published) {
-    const { name } = manifestOf(join(ROOT, folder));
-    const destination = join(project, 'tarballs', name.replaceAll('/', '-'));
-    mkdirSync(destination, { recursive: true });
-    execFileSync(join(BIN, 'pnpm'), ['pack', '--pack-destination', destination], {
-      cwd: join(ROOT, folder),
-      env: { ...process.env, QUORATE_REPOSITORY: 'https://name:token@example.org/team/quorate.git' },
-      stdio: 'pipe',
-    });
+    const { name, version } = manifestOf(join(ROOT, folder));
     mkdirSync(installed(name), { recursive: true });
-    const tarball = join(destination, readdirSync(destination)[0]!);
+    const tarball = join(destination, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`);
     tarballs.set(name, tarball);
     execFileSync('tar', ['-xzf', tarball, '--strip-components=1', '-C', installed(name)]);
     // Each package sees only its declared dependencies and our other packages.
@@ -268,52 +266,6 @@ test('the client works in an ES module that esbuild has bundled, without a banne
     noExternal: [/./],
   });
   expect(run('@quorate/client', join(outDir, 'bundled.mjs'))).toBe('value false\n');
-});
-
-test('installed by npm, the server serves the command line: threads and all', async () => {
-  const prefix = mkdtempSync(join(tmpdir(), 'quorate-installed-'));
-  onTestFinished(() => rmSync(prefix, { recursive: true, force: true }));
-  execFileSync('npm', [...QUIET_INSTALL, '--ignore-scripts', '--prefix', prefix, ...tarballs.values()]);
-  const [clientPort, peerPort] = await freePorts(2);
-  const data = join(project, 'data');
-  const url = `http://127.0.0.1:${clientPort}`;
-  const peerUrl = `http://127.0.0.1:${peerPort}`;
-  const server = spawn(
-    lowestNode('quorate'),
-    [
-      join(prefix, 'node_modules/.bin/quorate'),
-      ...['--data-dir', data, '--listen-client-urls', url, '--advertise-client-urls', url],
-      ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
-      ...['--initial-cluster', `default=${peerUrl}`],
-    ],
-    { cwd: project, stdio: ['ignore', 'ignore', 'inherit'], env: { PATH: process.env.PATH } },
-  );
-  const ended = new Promise((resolve) => server.on('exit', (_code, signal) => resolve(signal)));
-  const ctl = (...words: string[]): string =>
-    run(
-      '@quorate/ctl',
-      join(prefix, 'node_modules/.bin/quoratectl'),
-      `--endpoints=127.0.0.1:${clientPort}`,
-      ...words,
-    );
-  try {
-    // The client retries until the server accepts the connection.
-    expect(ctl('--command-timeout=60s', '--dial-timeout=60s', 'put', 'k', 'v')).toBe('OK\n');
-    expect(ctl('get', 'k')).toBe('k\nv\n');
-    ctl('defrag');
-    // These load their code on first use.
-    ctl('user', 'add', 'name:password');
-    expect(await (await fetch(`${url}/metrics`)).text()).toContain('etcd_server_has_leader 1');
-    const range = await fetch(`${url}/v3/kv/range`, { method: 'POST', body: '{"key":"aw=="}' });
-    expect(await range.json()).toMatchObject({ count: '1' });
-    ctl('snapshot', 'save', 'saved.db');
-    ctl('snapshot', 'restore', 'saved.db', '--data-dir', 'restored');
-    expect(ctl('snapshot', 'status', 'saved.db', '-w', 'json')).toContain('"revision":2');
-  } finally {
-    server.kill('SIGTERM');
-  }
-  // Like etcd, the server shuts down gracefully and then exits by the signal it received.
-  expect(await ended).toBe('SIGTERM');
 });
 
 test.each([
