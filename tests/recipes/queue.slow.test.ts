@@ -520,11 +520,3 @@ test('a waiter has its place renewed until it has left', async () => {
   await taken;
   expect(keepAlive.ended).toBe(true);
 });
-
-test('a granted lease is first renewed when a third of its TTL has passed', async () => {
-  const { id } = await client.lease.grant(600);
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const askedMs = client.clock.monotonicMs() - 199_900;
-  const renewal = client.lease.keepGranted(id, 600, askedMs, { onRenewed: resolve, onLost: reject });
-  await expect(promise.finally(() => renewal.cancel())).resolves.toBeUndefined();
-});

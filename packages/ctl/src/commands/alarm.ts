@@ -1,12 +1,11 @@
 /** alarm list and alarm disarm. */
 import * as wire from '@quorate/proto';
-import { AlarmRequest_AlarmAction as Action, AlarmType, services } from '@quorate/proto';
+import { AlarmRequest_AlarmAction as Action, AlarmType, enumName, services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import * as fields from '../output/fields.ts';
 import { encodings } from '../output/report.ts';
-import { alarmName } from './endpoint.ts';
 
 const { Alarm } = services['etcdserverpb.Maintenance'];
 const ALL_ALARMS = { memberID: 0, alarm: AlarmType.NONE };
@@ -33,7 +32,10 @@ export const disarm: Run = async (context, { args }) => {
 
 function print(context: Context, response: wire.AlarmResponse): void {
   context.print({
-    simple: () => response.alarms.map((one) => `memberID:${one.memberID} alarm:${alarmName(one.alarm)}\n`),
+    simple: () =>
+      response.alarms.map(
+        (one) => `memberID:${one.memberID} alarm:${enumName(AlarmType, one.alarm) ?? one.alarm}\n`,
+      ),
     ...encodings(wire.AlarmResponse, response),
     fields: (format) =>
       fields.header(response.header, format) +
@@ -41,7 +43,7 @@ function print(context: Context, response: wire.AlarmResponse): void {
         .map(
           (one) =>
             fields.id('MemberID', one.memberID, format) +
-            `${fields.field('AlarmType', alarmName(one.alarm))}\n`,
+            `${fields.field('AlarmType', enumName(AlarmType, one.alarm) ?? one.alarm)}\n`,
         )
         .join(''),
   });

@@ -1,7 +1,7 @@
 import type { Client } from '@quorate/client/core';
 import { hasCode } from '@quorate/client/tools';
 import * as wire from '@quorate/proto';
-import { AlarmType, services } from '@quorate/proto';
+import { services } from '@quorate/proto';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';
@@ -253,9 +253,4 @@ export async function endpointsOf(context: Context, { flags }: CommandLine): Pro
     );
   });
   return members.flatMap((member) => member.clientUrls);
-}
-
-/** The display name of an alarm type. */
-export function alarmName(alarm: number): string {
-  return Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0] ?? `${alarm}`;
 }

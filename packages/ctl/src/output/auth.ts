@@ -3,6 +3,7 @@ import { prefixEnd } from '@quorate/client/core';
 import {
   AuthRoleGetResponse,
   type Codec,
+  enumName,
   type Permission,
   Permission_Type,
   type ResponseHeader,
@@ -53,7 +54,7 @@ export function roleReport(name: string, response: AuthRoleGetResponse): Report 
     ],
     response.perm.flatMap(({ permType, key, rangeEnd }) => [
       // etcdctl prints two spaces before this value.
-      fields.field('PermType', ` ${typeName(permType)}`),
+      fields.field('PermType', ` ${enumName(Permission_Type, permType) ?? permType}`),
       fields.text('Key', key),
       fields.text('RangeEnd', rangeEnd),
     ]),
@@ -70,8 +71,4 @@ function permissionText({ key, rangeEnd }: Permission): string {
   if (rangeEnd.length === 0) return start;
   const isPrefix = key.length > 0 && Buffer.compare(prefixEnd(key), rangeEnd) === 0;
   return rangeText(start, decodeRaw(rangeEnd)) + (isPrefix ? ` (prefix ${start})` : '');
-}
-
-function typeName(type: number): string {
-  return Object.entries(Permission_Type).find(([, value]) => value === type)?.[0] ?? `${type}`;
 }
