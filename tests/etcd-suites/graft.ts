@@ -20,7 +20,7 @@ export function graft(folder: string, name: string, adapter: string): void {
     if (text === before) continue;
     // Go refuses an import that nothing uses any more.
     const code = text.replace(/^\s*\/\/.*|^import \([^)]*\)/gm, '');
-    const used = text.replace(/^\t(?:(\w+) )?"(?:.*\/)?([\w-]+)"\n/gm, (line, alias, last) =>
+    const used = text.replace(/^\t(?!return )(?:(\w+) )?"(?:.*\/)?([\w-]+)"\n/gm, (line, alias, last) =>
       new RegExp(`(?<!\\w\\.?)${alias ?? (/^v\d$/.test(last) ? '\\w+' : last)}\\.[A-Z]`).test(code)
         ? line
         : '',

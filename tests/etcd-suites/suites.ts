@@ -32,6 +32,7 @@ export const SUITES: readonly Suite[] = [
       'persisted.go': 'robustness/report',
       'pace_test.go': 'robustness',
       'traffic.go': 'robustness/traffic',
+      'blackhole.go': 'robustness/failpoint',
     },
     split: {
       TestRobustnessExploratory: TRAFFIC.flatMap((name) => [1, 3].map((n) => `${name}/ClusterOfSize${n}`)),

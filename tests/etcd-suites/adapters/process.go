@@ -7,7 +7,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -33,6 +32,7 @@ type quorateProcess struct {
 	command        *exec.Cmd
 	id, leader     atomic.Uint64
 	ready, stopped chan struct{}
+	lastError      string
 }
 
 // The running processes by their pid.
@@ -67,8 +67,8 @@ func startQuorate(m *Member, flags []string) (*quorateProcess, error) {
 
 func (p *quorateProcess) follow(text []byte) {
 	var line struct {
-		Msg, Leader string
-		MemberID    string `json:"member-id"`
+		Msg, Leader, Error string
+		MemberID           string `json:"member-id"`
 	}
 	if json.Unmarshal(text, &line) != nil {
 		return
@@ -77,6 +77,8 @@ func (p *quorateProcess) follow(text []byte) {
 	case "starting member":
 		id, _ := types.IDFromString(line.MemberID)
 		p.id.Store(uint64(id))
+	case "cannot start":
+		p.lastError = line.Error
 	case "leader changed":
 		id, _ := types.IDFromString(line.Leader)
 		p.leader.Store(uint64(id))
@@ -99,7 +101,7 @@ func (p *quorateProcess) waitUntilListening(address net.Addr) error {
 			if p.command.ProcessState.Success() {
 				return nil
 			}
-			return errors.New("the member has ended during its start")
+			return fmt.Errorf("the member has ended during its start: %s", p.lastError)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
