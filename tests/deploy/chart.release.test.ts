@@ -11,8 +11,8 @@ import { findProgram, freePorts, serverCommand, spawnBound, startQuorate } from 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { ours } from '../../packages/ctl/test/harness.ts';
-import { ControlPlane, KUBERNETES_SERVER } from '../clients/kubernetes/control-plane.ts';
-import { hasConda, installFromConda } from '../clients/support/conda.ts';
+import { ControlPlane, hasKubernetes } from '../clients/kubernetes/control-plane.ts';
+import { hasConda } from '../clients/support/conda.ts';
 import { withLastFlags } from '../support/last-flags.ts';
 import { CHART, runHelm } from './helm.ts';
 
@@ -31,55 +31,56 @@ async function render(...settings) {
 }
 
 describe.skipIf(!hasConda())('the chart', () => {
-  test('installs and upgrades on an API server, and keeps its authorities and its pods meanwhile', async () => {
-    const store = await startQuorate();
-    onTestFinished(() => store.stop());
-    const plane = await ControlPlane.start(await installFromConda(KUBERNETES_SERVER), join(top, 'plane'), [
-      `http://${store.endpoint}`,
-    ]);
-    onTestFinished(() => plane.stop());
-    const group = 'monitoring.coreos.com';
-    for (const [kind, plural] of [
-      ['ServiceMonitor', 'servicemonitors'],
-      ['PrometheusRule', 'prometheusrules'],
-    ]) {
-      const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-      const spec = {
-        group,
-        scope: 'Namespaced',
-        names: { kind, plural },
-        versions: [{ name: 'v1', served: true, storage: true, schema }],
-      };
-      await plane.call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
-        metadata: { name: `${plural}.${group}` },
-        spec,
+  test.skipIf(!hasKubernetes)(
+    'installs and upgrades on an API server, and keeps its authorities and its pods meanwhile',
+    async () => {
+      const store = await startQuorate();
+      onTestFinished(() => store.stop());
+      const plane = await ControlPlane.start(join(top, 'plane'), [`http://${store.endpoint}`]);
+      onTestFinished(() => plane.stop());
+      const group = 'monitoring.coreos.com';
+      for (const [kind, plural] of [
+        ['ServiceMonitor', 'servicemonitors'],
+        ['PrometheusRule', 'prometheusrules'],
+      ]) {
+        const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+        const spec = {
+          group,
+          scope: 'Namespaced',
+          names: { kind, plural },
+          versions: [{ name: 'v1', served: true, storage: true, schema }],
+        };
+        await plane.call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+          metadata: { name: `${plural}.${group}` },
+          spec,
+        });
+      }
+      await eventually(async () =>
+        expect((await plane.call('GET', `/apis/${group}/v1`)).json.resources).toHaveLength(2),
+      );
+      await eventually(async () =>
+        expect((await plane.call('GET', '/api/v1/namespaces/default')).status).toBe(200),
+      );
+      const get = async (path) => (await plane.call('GET', path.replace('*', 'v1/namespaces/default'))).json;
+      const state = async () => ({
+        keys: (await get('/api/*/secrets/quorate-authority')).data,
+        template: (await get('/apis/apps/*/statefulsets/quorate')).spec.template,
       });
-    }
-    await eventually(async () =>
-      expect((await plane.call('GET', `/apis/${group}/v1`)).json.resources).toHaveLength(2),
-    );
-    await eventually(async () =>
-      expect((await plane.call('GET', '/api/v1/namespaces/default')).status).toBe(200),
-    );
-    const get = async (path) => (await plane.call('GET', path.replace('*', 'v1/namespaces/default'))).json;
-    const state = async () => ({
-      keys: (await get('/api/*/secrets/quorate-authority')).data,
-      template: (await get('/apis/apps/*/statefulsets/quorate')).spec.template,
-    });
-    const cluster = ['quorate', CHART, `--kubeconfig=${plane.kubeconfig()}`];
-    const settings = `monitoring.serviceMonitor=true,monitoring.alerts=true,backup.to=s3://b/p,backup.encryptTo={${RECIPIENT}},flags.quota-backend-bytes=4000000000`;
-    // Nothing would run the hooks here.
-    await helm('install', ...cluster, '--set', settings, '--no-hooks');
-    const before = await state();
-    expect(Object.keys(before.keys)).toHaveLength(4);
-    expect(before.template.spec.containers[0].command).toContain('--flag=quota-backend-bytes=4000000000');
-    expect(
-      (await get(`/apis/${group}/*/prometheusrules/quorate`)).spec.groups[0].rules.length,
-    ).toBeGreaterThan(5);
-    await helm('upgrade', ...cluster, '--reuse-values', '--set=replicas=5', '--no-hooks');
-    expect(await state()).toEqual(before);
-    await expect(render('backup.to=s3://b/p')).rejects.toThrow('needs backup.encryptTo');
-  });
+      const cluster = ['quorate', CHART, `--kubeconfig=${plane.kubeconfig()}`];
+      const settings = `monitoring.serviceMonitor=true,monitoring.alerts=true,backup.to=s3://b/p,backup.encryptTo={${RECIPIENT}},flags.quota-backend-bytes=4000000000`;
+      // Nothing would run the hooks here.
+      await helm('install', ...cluster, '--set', settings, '--no-hooks');
+      const before = await state();
+      expect(Object.keys(before.keys)).toHaveLength(4);
+      expect(before.template.spec.containers[0].command).toContain('--flag=quota-backend-bytes=4000000000');
+      expect(
+        (await get(`/apis/${group}/*/prometheusrules/quorate`)).spec.groups[0].rules.length,
+      ).toBeGreaterThan(5);
+      await helm('upgrade', ...cluster, '--reuse-values', '--set=replicas=5', '--no-hooks');
+      expect(await state()).toEqual(before);
+      await expect(render('backup.to=s3://b/p')).rejects.toThrow('needs backup.encryptTo');
+    },
+  );
 
   test('refuses a misspelt value, which would silently have no effect', async () => {
     for (const name of ['backups', 'backup.To', 'monitoring.alert', 'storage.class', 'spread.node'])

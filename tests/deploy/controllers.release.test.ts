@@ -8,8 +8,8 @@ import { freePorts, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFailed, test, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { ours } from '../../packages/ctl/test/harness.ts';
-import { ControlPlane, KUBERNETES_SERVER } from '../clients/kubernetes/control-plane.ts';
-import { hasConda, installFromConda } from '../clients/support/conda.ts';
+import { ControlPlane, hasKubernetes } from '../clients/kubernetes/control-plane.ts';
+import { hasConda } from '../clients/support/conda.ts';
 import { CHART, runHelm } from './helm.ts';
 import { CORE, Kubelet, WRONG_IMAGE } from './kubelet.ts';
 
@@ -17,7 +17,7 @@ const SET = '/apis/apps/v1/namespaces/default/statefulsets/quorate';
 const JOBS = '/apis/batch/v1/namespaces/default/jobs';
 const eventually = (check) => vi.waitFor(check, { timeout: 240_000, interval: 200 });
 
-describe.skipIf(!hasConda())('a release of the chart', () => {
+describe.skipIf(!hasConda() || !hasKubernetes)('a release of the chart', () => {
   const cleanup = new AsyncDisposableStack();
   let top: string;
   let plane: ControlPlane;
@@ -27,8 +27,7 @@ describe.skipIf(!hasConda())('a release of the chart', () => {
       rmSync(path, { recursive: true }),
     );
     const store = cleanup.adopt(await startQuorate(), (server) => server.stop());
-    const binaries = await installFromConda(KUBERNETES_SERVER);
-    plane = await ControlPlane.start(binaries, join(top, 'plane'), [`http://${store.endpoint}`]);
+    plane = await ControlPlane.start(join(top, 'plane'), [`http://${store.endpoint}`]);
     cleanup.defer(() => plane.stop());
     await plane.startBeside('kube-controller-manager', '--leader-elect=false');
     await eventually(async () =>

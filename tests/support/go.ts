@@ -27,11 +27,17 @@ const TOOLCHAIN = 'go1.27.5';
 const OLDEST_MINOR = 27;
 
 /** Huge, and little of them runs. Without inlining they compile in three quarters of the time. */
-const BULKY = ['k8s.io/api', 'k8s.io/apiserver', 'k8s.io/client-go', 'github.com/aws'];
+const BULKY = [
+  'k8s.io/api',
+  'k8s.io/apiextensions-apiserver',
+  'k8s.io/apiserver',
+  'k8s.io/client-go',
+  'k8s.io/kubernetes',
+  'github.com/aws',
+];
 /** Debug information would only take time. */
 export const COMPILER_FLAGS = [
   '-trimpath',
-  '-ldflags=-s -w',
   '-gcflags=all=-dwarf=false',
   ...BULKY.map((path) => `-gcflags=${path}/...=-dwarf=false -l`),
 ];
@@ -89,6 +95,8 @@ export interface GoProgram {
   readonly programs: Readonly<Record<string, string>>;
   /** Build them as tests (`go test -c`). */
   readonly asTest?: boolean;
+  /** Variables that the linker sets, each as `PACKAGE.NAME=VALUE`. */
+  readonly variables?: readonly string[];
 }
 
 /**
@@ -112,6 +120,7 @@ export async function buildGo(what: GoProgram): Promise<string | null> {
   const scratch = mkdtempSync(join(kept, 'building-'));
   // The same flags for both, so that what both need is compiled once.
   const command = [...(what.asTest === true ? ['test', '-c', '-vet=off'] : ['build']), ...COMPILER_FLAGS];
+  command.push(['-ldflags=-s -w', ...(what.variables ?? [])].join(' -X '));
   for (const [name, path] of Object.entries(what.programs)) {
     // Asynchronous, because a build can take minutes and the test process must keep answering its runner.
     await promisify(execFile)(go, [...command, '-o', join(scratch, name), path], {

@@ -1,6 +1,5 @@
 /**
- * Kubernetes itself on three members: the published programs of its control plane, as conda-forge builds
- * them.
+ * Kubernetes itself on three members: the programs of its control plane.
  *
  * `QUORATE_CLIENTS_AGAINST=etcd` runs the same on the real one.
  */
@@ -10,9 +9,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, type ServerKind } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasConda, installFromConda } from '../support/conda.ts';
 import { eventually } from '../support/program.ts';
-import { ControlPlane, KUBERNETES_SERVER, type KubernetesObject } from './control-plane.ts';
+import { ControlPlane, hasKubernetes, type KubernetesObject } from './control-plane.ts';
 import { Informer } from './informer.ts';
 
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? 1);
@@ -52,17 +50,16 @@ const order = (number: number) => ({
   spec: { amount: number },
 });
 
-describe.skipIf(!hasConda())(`the control plane of Kubernetes on ${KIND}`, () => {
+describe.skipIf(!hasKubernetes)(`the control plane of Kubernetes on ${KIND}`, () => {
   let folder: string;
   let cluster: Cluster;
   let plane: ControlPlane;
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'quorate-kubernetes-'));
-    const binaries = await installFromConda(KUBERNETES_SERVER);
     cluster = await Cluster.start({ kind: KIND, size: 3, readyTimeoutMs: 240_000 });
     const members = cluster.members.map(({ directEndpoint }) => `http://${directEndpoint}`);
-    plane = await ControlPlane.start(binaries, join(folder, 'plane'), members);
+    plane = await ControlPlane.start(join(folder, 'plane'), members);
   }, 600_000);
   afterAll(async () => {
     await plane?.stop();

@@ -8,10 +8,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { join } from 'node:path';
 import { freePorts } from '@quorate/testing';
+import { buildKubernetes } from '../programs/kubernetes/build.ts';
 import { eventually, Program } from '../support/program.ts';
 
-/** The package of conda-forge that has these programs. */
-export const KUBERNETES_SERVER = 'kubernetes-server=1.34.3';
+/** Built while the tests are loaded, since that may take longer than a test may. */
+const binaries = await buildKubernetes();
+export const hasKubernetes = binaries !== null;
+if (!hasKubernetes) console.warn('SKIPPED: there is no Go here, so Kubernetes was not built');
 
 const TOKEN = 'for-this-test';
 /** The API server requires a non-local address to advertise. Nothing connects to this documentation one. */
@@ -38,21 +41,19 @@ export interface Answer {
 export class ControlPlane {
   readonly programs: Program[] = [];
   readonly #folder: string;
-  readonly #binaries: string;
   readonly #url: string;
   readonly #sessions: (ClientHttp2Session | undefined)[] = Array(CONNECTIONS);
   readonly #openStreams: number[] = Array(CONNECTIONS).fill(0);
 
-  private constructor(binaries: string, folder: string, port: number) {
-    this.#binaries = binaries;
+  private constructor(folder: string, port: number) {
     this.#folder = folder;
     this.#url = `https://127.0.0.1:${port}`;
   }
 
   /** The API server is ready when this resolves. @param members their URLs */
-  static async start(binaries: string, folder: string, members: readonly string[]): Promise<ControlPlane> {
+  static async start(folder: string, members: readonly string[]): Promise<ControlPlane> {
     const [port] = (await freePorts(1)) as [number];
-    const plane = new ControlPlane(binaries, folder, port);
+    const plane = new ControlPlane(folder, port);
     mkdirSync(folder, { recursive: true });
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const key = plane.#write('accounts.key', privateKey.export({ type: 'pkcs8', format: 'pem' }) as string);
@@ -164,7 +165,7 @@ export class ControlPlane {
   }
 
   #run(name: string, args: readonly string[]): void {
-    this.programs.push(new Program(join(this.#binaries, name), args, { cwd: this.#folder }));
+    this.programs.push(new Program(join(binaries as string, name), args, { cwd: this.#folder }));
   }
 
   #write(name: string, text: string): string {

@@ -4,19 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { findEtcd } from '@quorate/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { LiveMove } from '../../support/live-move.ts';
-import { hasConda, installFromConda } from '../support/conda.ts';
 import { eventually } from '../support/program.ts';
-import { ControlPlane, KUBERNETES_SERVER, type KubernetesObject } from './control-plane.ts';
+import { ControlPlane, hasKubernetes, type KubernetesObject } from './control-plane.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const WRITERS = 4;
 
-describe.skipIf(!hasConda() || findEtcd() === null)('the API server of Kubernetes in a live move', () => {
+describe.skipIf(!hasKubernetes || findEtcd() === null)('the API server of Kubernetes in a live move', () => {
   it('keeps every write, and its watch goes on without a gap', async () => {
-    const binaries = await installFromConda(KUBERNETES_SERVER);
     await using move = await LiveMove.start(3);
     const urls = move.endpoints.map((endpoint) => `http://${endpoint}`);
-    const plane = await ControlPlane.start(binaries, join(move.etcd.folder, 'plane'), urls);
+    const plane = await ControlPlane.start(join(move.etcd.folder, 'plane'), urls);
     onTestFinished(() => plane.stop());
     const versionOf = (json: unknown) => (json as KubernetesObject).metadata.resourceVersion;
     const create = (name: string) => plane.call('POST', MAPS, { metadata: { name } });
