@@ -15,8 +15,10 @@ export const EXPECTED: readonly Cause[] = [
       'e2e:TestCompactHashCheckDetectCorruption',
       'e2e:TestCompactHashCheckDetectCorruptionWithFeatureGate',
       'e2e:TestEtcdCorruptHash',
+      'e2e:TestEtctlutlMigrate',
       'e2e:TestForceNewCluster_BackendConsistentIndexAheadOfWAL',
       'e2e:TestForceNewCluster_MemberCount',
+      'e2e:TestHTTPLivezReadyzHandler/corrupt',
       'e2e:TestPeriodicCheckDetectsCorruption',
       'e2e:TestRestoreCompactionRevBump',
       'integration/clientv3:TestMaintenanceSnapshotErrorInflight',
@@ -46,6 +48,7 @@ export const EXPECTED: readonly Cause[] = [
       'integration/clientv3:TestMaintenanceSnapshotFromServerClient',
       'integration:TestCompactHashCheck',
       'integration:TestCompactHashCheckDetectCorruption',
+      'integration:TestFirstCommitNotification',
       'integration:TestPeriodicCheck',
       'integration:TestPeriodicCheckDetectsCorruption',
       'integration:TestRemoveMember',
@@ -58,6 +61,11 @@ export const EXPECTED: readonly Cause[] = [
   {
     why: "It needs a file of etcd's repository that the module lacks, or an address other than loopback.",
     tests: ['e2e:TestEtcdExampleConfig', 'e2e:TestEtcdPeerLocalAddr'],
+  },
+  {
+    why: 'It expects metrics that have no counterpart, and one that needs `--metrics=extensive` here.',
+    docs: 'operations/monitoring.md#Metrics without a counterpart',
+    tests: ['e2e:TestNoMetricsMissing'],
   },
   {
     why: 'It needs the effect of a setting that has no counterpart.',
@@ -82,5 +90,13 @@ export const EXPECTED: readonly Cause[] = [
     why: 'It expects the hash from before a compaction.',
     docs: 'compatibility.md#The hash at the revision of a compaction',
     tests: ['integration/clientv3:TestCompactionHash'],
+  },
+  {
+    why: 'It reads from a member that has restarted without a quorum, and has not caught up.',
+    docs: 'compatibility.md#A member that has just started',
+    tests: [
+      'integration/clientv3:TestDetectKvOrderViolation',
+      'integration/clientv3:TestDetectTxnOrderViolation',
+    ],
   },
 ];
