@@ -93,7 +93,7 @@ export const EXPECTED: readonly Cause[] = [
   },
   {
     why: 'It reads from a member that has restarted without a quorum, and has not caught up.',
-    docs: 'compatibility.md#A member that has just started',
+    docs: 'compatibility.md#Smaller differences',
     tests: [
       'integration/clientv3:TestDetectKvOrderViolation',
       'integration/clientv3:TestDetectTxnOrderViolation',
