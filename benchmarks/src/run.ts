@@ -305,7 +305,7 @@ function save(folder: string, runs: readonly Run[], course: { repeats: number; s
   const circumstances = {
     ...course,
     date: new Date().toISOString().slice(0, 10),
-    command: `pnpm bench ${process.argv.slice(2).join(' ')}`.trim(),
+    command: ['pnpm bench', ...process.argv.slice(2).map(quoted)].join(' '),
     pinned: values.pin,
     etcdVersion: etcdVersion(),
   };
@@ -315,6 +315,11 @@ function save(folder: string, runs: readonly Run[], course: { repeats: number; s
   writeFileSync(join(folder, `${name}.md`), table);
   writeFileSync(join(folder, `${name}.json`), `${JSON.stringify({ circumstances, runs }, null, 2)}\n`);
   return table;
+}
+
+/** The word as a shell takes it. */
+function quoted(word: string): string {
+  return /^[\w=,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
 /** Full runs are kept in the clone. Quick and partial runs must not overwrite them. */

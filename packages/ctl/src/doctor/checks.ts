@@ -78,7 +78,11 @@ const versions: Check = function* (up) {
   const groups = Map.groupBy(up, ({ status }) => status.build || status.version);
   if (groups.size < 2) return;
   const list = Array.from(groups, ([version, members]) => `${version} on ${namesOf(members)}`).join('; ');
-  yield ['warning', `The members run different versions: ${list}.`, 'Finish the upgrade.'];
+  yield [
+    'warning',
+    `The members run different versions: ${list}.`,
+    'Finish the upgrade. If the log of an upgraded member calls the others too old, stop them all, and upgrade them together.',
+  ];
 };
 
 const disks: Check = function* (up) {
