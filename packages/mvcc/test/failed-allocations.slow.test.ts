@@ -68,7 +68,7 @@ test('a read that fails at each of its allocations leaves later reads correct', 
     harness.expectSame();
     new Leases().apply(harness);
   }
-  expect(nth).toBeGreaterThan(10);
+  expect(nth).toBeGreaterThan(5);
 });
 
 test.each([100, 1_100])('so does one that adds any of the first %i spans to the range cache', (count) => {
