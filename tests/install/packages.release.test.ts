@@ -144,7 +144,7 @@ describe.each(published)('%s, packed', (folder) => {
   });
 
   // A new package gets its first section when it is released.
-  test.skipIf(source.version === '0.0.0')('has a changelog that names its version', () => {
+  test('has a changelog that names its version', () => {
     const changelog = readFileSync(join(installed(source.name), 'CHANGELOG.md'), 'utf8');
     expect(changelog).toContain(`# ${source.name}\n\n## ${source.version}\n`);
   });
