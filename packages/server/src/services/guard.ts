@@ -20,9 +20,22 @@ export function checkCall(
   return member.awaitsFirstLeader ? 'MEMBER_JOINING' : 'NO_LEADER';
 }
 
+/** Calls with the same header block share one metadata object, and nearly all name the same version. */
+let lastMetadata: Metadata | null = null;
+let lastValid = '';
+
 function hasValidVersion(metadata: Metadata): boolean {
-  const version = metadata.get(metadataKeys.clientApiVersion) ?? '';
-  // Transports deliver header bytes as one character per byte.
-  if (typeof version !== 'string') return isUtf8(version);
-  return !/[\x80-\xff]/.test(version) || isUtf8(Buffer.from(version, 'latin1'));
+  if (metadata === lastMetadata) return true;
+  const version = metadata.get(metadataKeys.clientApiVersion);
+  if (version !== undefined && !isUtf8Text(version)) return false;
+  lastMetadata = metadata;
+  return true;
+}
+
+/** Transports deliver header bytes as one character per byte. */
+function isUtf8Text(value: string | Uint8Array): boolean {
+  if (typeof value !== 'string') return isUtf8(value);
+  if (value !== lastValid && !isUtf8(Buffer.from(value, 'latin1'))) return false;
+  lastValid = value;
+  return true;
 }

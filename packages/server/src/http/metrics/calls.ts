@@ -1,7 +1,7 @@
 /**
  * Per-method call counters as in go-grpc-prometheus, for gRPC and the gateway alike.
  *
- * Rows are preallocated, so a call costs only a few lookups and increments.
+ * Rows are preallocated and the last lookup is cached, so a call costs only a few increments.
  */
 import type { CallContext, CallObserver, HandlerTable, Metadata, Status } from '@quorate/grpc-server';
 import { metadataKeys, methods, services } from '@quorate/proto';
@@ -44,16 +44,20 @@ interface Row {
 }
 
 interface VersionRow {
+  readonly version: string;
   unary: number;
   stream: number;
 }
-
-const noCalls = (): VersionRow => ({ unary: 0, stream: 0 });
 
 export class CallMetrics implements CallObserver, MetricsSource {
   readonly #rows: ReadonlyMap<string, Row>;
   readonly #versions = new Map<string, VersionRow>();
   readonly #next: Pick<CallObserver, 'callEnded'>;
+  #lastPath = '';
+  #lastRow: Row | undefined;
+  #lastMetadata: Metadata | null = null;
+  #lastText: string | Uint8Array | undefined;
+  #lastVersion: VersionRow | null = null;
 
   /**
    * @param isExtensive whether to record durations too (`--metrics=extensive`)
@@ -81,24 +85,24 @@ export class CallMetrics implements CallObserver, MetricsSource {
   }
 
   callStarted(path: string, kind: 'unary' | 'stream', call: CallContext): void {
-    const row = this.#rows.get(path);
+    const row = this.#row(path);
     if (row !== undefined) row.started++;
     this.#version(call.metadata)[kind]++;
   }
 
   messageReceived(path: string): void {
-    const row = this.#rows.get(path);
+    const row = this.#row(path);
     if (row !== undefined) row.received++;
   }
 
   messageSent(path: string): void {
-    const row = this.#rows.get(path);
+    const row = this.#row(path);
     if (row !== undefined) row.sent++;
   }
 
   callEnded(path: string, status: Status, elapsedMs: number, call: CallContext): void {
     this.#next.callEnded?.(path, status, elapsedMs, call);
-    const row = this.#rows.get(path);
+    const row = this.#row(path);
     if (row === undefined) return;
     row.handled[status]! += 1;
     row.seconds?.observe(elapsedMs / 1000);
@@ -118,24 +122,42 @@ export class CallMetrics implements CallObserver, MetricsSource {
         sink.value('grpc_server_handled_total', handled[code]!, row.codeLabels[code]);
       if (seconds !== null) sink.histogram('grpc_server_handling_seconds', seconds, labels);
     }
-    for (const [version, { unary, stream }] of this.#versions) {
+    for (const { version, unary, stream } of this.#versions.values()) {
       const labels = { client_api_version: version };
       sink.value('etcd_server_client_requests_total', unary, { type: 'unary', ...labels });
       sink.value('etcd_server_client_requests_total', stream, { type: 'stream', ...labels });
     }
   }
 
+  #row(path: string): Row | undefined {
+    if (path === this.#lastPath) return this.#lastRow;
+    this.#lastPath = path;
+    this.#lastRow = this.#rows.get(path);
+    return this.#lastRow;
+  }
+
+  /** Calls with the same header block share one metadata object, and nearly all name the same version. */
   #version(metadata: Metadata): VersionRow {
-    const version = this.#label(metadata.get(metadataKeys.clientApiVersion));
-    return this.#versions.getOrInsertComputed(version, noCalls);
+    if (metadata === this.#lastMetadata) return this.#lastVersion!;
+    this.#lastMetadata = metadata;
+    const text = metadata.get(metadataKeys.clientApiVersion);
+    if (this.#lastVersion !== null && text === this.#lastText) return this.#lastVersion;
+    const version = this.#label(text);
+    let row = this.#versions.get(version);
+    if (row === undefined) {
+      row = { version, unary: 0, stream: 0 };
+      this.#versions.set(version, row);
+    }
+    this.#lastText = text;
+    this.#lastVersion = row;
+    return row;
   }
 
   /** Sanitises the version that a client reports before it becomes a label. */
   #label(text: string | Uint8Array | undefined): string {
     if (text === undefined) return 'unknown';
-    if (typeof text === 'string' && this.#versions.has(text)) return text;
     if (typeof text !== 'string' || !/^\d{1,4}(\.\d{1,4}){0,3}([-+][0-9A-Za-z.-]{1,16})?$/.test(text))
       return 'invalid';
-    return this.#versions.size < MAX_VERSIONS ? text : 'other';
+    return this.#versions.has(text) || this.#versions.size < MAX_VERSIONS ? text : 'other';
   }
 }
