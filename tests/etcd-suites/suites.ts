@@ -61,6 +61,8 @@ export const SUITES: readonly Suite[] = [
       'process.go': 'framework/integration',
       'peers.go': 'framework/integration',
       'tick.go': 'framework/config',
+      'kv_tick_test.go': 'integration/clientv3',
+      'watch_tick_test.go': 'integration/clientv3/watch',
     },
     // It tests a library for clients, which is a further module.
     omitted: ['integration/cache_test.go'],
